@@ -22,7 +22,7 @@ TEST_CASE("storage_checks: a real history passes, and each kind of loss in it is
   const auto passes = [&](const auto& change) {
     auto changed = run;
     change(changed.end, changed.end.compacted.back());
-    return std::ranges::all_of(storage_verdicts(of, changed), &verdict::is_kept);
+    return std::ranges::all_of(judge(of, changed), &verdict::is_kept);
   };
   CHECK(passes([](auto&, auto&) {}));
   CHECK_FALSE(passes([](last_look& end, auto&) { end.messages.erase(end.messages.begin()); }));

@@ -1,10 +1,13 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <chrono>
 #include <fstream>
+#include <map>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string_view>
 #include <thread>
 
@@ -19,6 +22,7 @@
 #include "runtime/testing/scenario/real/work_folder.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/report/report_page.hpp"
+#include "runtime/testing/scenario/report/result_text.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
@@ -37,6 +41,7 @@ struct run_options {
   std::string seeds;
   std::string stop_at;
   std::string report;
+  std::string junit;
   bool is_real = false;
   bool shrinks = false;
   bool json = false;
@@ -85,7 +90,24 @@ play_options options_for_play(const run_options& options) {
   return how;
 }
 
-exit_code play_here(const story& what, std::uint64_t seed, const run_options& options) {
+run_origin origin_of(const run_options& options, std::uint64_t seed) {
+  return {options.file,
+          "cafmq scenario run " + options.file
+            + (options.is_real ? " --real" : " --seed " + std::to_string(seed)),
+          options.is_real, seed};
+}
+
+/// `suites`: the JUnit results of the other seeds of a range.
+[[noreturn]] void fail_without_verdict(const std::string& problem, const run_origin& origin,
+                                       const run_options& options, const std::string& suites) {
+  if (!options.junit.empty())
+    write_file(options.junit, junit_document(suites + junit_error(problem, origin)));
+  throw command_failed(exit_code::failed, problem);
+}
+
+exit_code play_here(const story& what, const run_origin& origin, const run_options& options,
+                    const std::string& suites = {}) {
+  const auto seed = origin.seed;
   std::optional<stop_signal> stop;   // so that Ctrl-C leaves no files behind
   std::optional<work_folder> folder; // kept when a promise was broken
   if (options.is_real) {
@@ -97,16 +119,23 @@ exit_code play_here(const story& what, std::uint64_t seed, const run_options& op
                                             .is_stopped = [&stop] { return stop->requested(); }})
                          : make_virtual_stage(seed);
   const auto played = play(what, *on, options_for_play(options));
-  if (!played) throw command_failed(exit_code::failed, sentence(played.error()));
+  if (!played) fail_without_verdict(sentence(played.error()), origin, options, suites);
   if (!options.stop_at.empty()) {
     print("at " + seconds_text(played->run.ended) + ":\n" + played->description);
     return exit_code::ok;
   }
-  const run_origin origin{options.file,
-                          "cafmq scenario run " + options.file
-                            + (options.is_real ? " --real" : " --seed " + std::to_string(seed)),
-                          options.is_real, seed};
-  print(options.json ? run_json(what, *played, origin) + "\n" : timeline(what, *played, origin));
+  const bool is_clean_range = origin.seeds.size() > 1 && played->kept_all()
+                              && lost_messages(played->verdicts).empty()
+                              && failed_steps(what, played->run).empty();
+  if (options.json)
+    print(run_json(what, *played, origin) + "\n");
+  else if (is_clean_range)
+    print(summary_text(summary_of(what, played->run, played->verdicts)) + " (" + origin.range
+          + ")\nall checks passed with " + grouped(std::ssize(origin.seeds)) + " seeds\n");
+  else
+    print(timeline(what, *played, origin) + (origin.range.empty() ? "" : origin.range + "\n"));
+  if (!options.junit.empty())
+    write_file(options.junit, junit_document(suites + junit_suite(what, *played, origin)));
   if (!options.report.empty()) {
     write_file(options.report, report_page(what, *played, origin));
     if (!options.json) print("the report is in " + options.report + "\n");
@@ -127,44 +156,103 @@ exit_code play_here(const story& what, std::uint64_t seed, const run_options& op
   return exit_code::failed;
 }
 
-/// The first seed that breaks a promise; nullopt when none does.
-std::optional<std::uint64_t> first_failing(const story& what, const seed_range& seeds) {
+/// What a child process reports of one seed.
+struct seed_result {
+  /// Higher is worse: failed, lost, steps without effect, failed sends, pause, reordered, repeated.
+  std::array<std::int64_t, 7> rank{1};
+  std::string json{};
+  std::string junit{};
+  std::string death{};
+
+  bool has_failed() const { return rank.front() > 0; }
+};
+
+/// Empty: it cannot be played.
+std::string play_seed(const story& what, std::uint64_t seed, const run_options& options) {
+  const auto played = play(what, *make_virtual_stage(seed));
+  if (!played) return {};
+  const auto sum = summary_of(what, played->run, played->verdicts);
+  std::ostringstream out;
+  out << !played->kept_all() << ' ' << sum.lost << ' ' << failed_steps(what, played->run).size()
+      << ' ' << sum.failed_sends << ' ' << sum.longest_pause.count() << ' ' << sum.reordered << ' '
+      << sum.repeated << seed_json(what, *played, seed) << '\n';
+  if (!options.junit.empty()) out << junit_suite(what, *played, origin_of(options, seed));
+  return out.str();
+}
+
+seed_result read_seed(const child_pool::outcome& child) {
+  seed_result result{.death = child.death};
+  if (!child.death.empty() || child.text.empty()) return result;
+  std::istringstream in{child.text};
+  for (auto& number : result.rank)
+    in >> number;
+  std::getline(in, result.json);
+  std::getline(in, result.junit, '\0');
+  return result;
+}
+
+/// Up to the first seed that fails.
+std::map<std::uint64_t, seed_result> play_seeds(const story& what, const seed_range& seeds,
+                                                const run_options& options) {
   child_pool pool{static_cast<int>(std::max(std::thread::hardware_concurrency(), 1U))};
   progress_line progress{"seeds", static_cast<std::int64_t>(seeds.last - seeds.first + 1)};
-  std::optional<std::uint64_t> failing;
-  std::int64_t done = 0;
-  for (auto next = seeds.first; next <= seeds.last || !pool.is_empty();) {
-    if (!failing && next <= seeds.last && !pool.is_full()) {
-      const auto seed = next++;
+  std::map<std::uint64_t, seed_result> results;
+  auto last = seeds.last;
+  bool has_more = true;
+  for (auto next = seeds.first; has_more || !pool.is_empty();) {
+    if (has_more && !pool.is_full()) {
       pool.begin(
-        static_cast<std::int64_t>(seed), [&] { return try_story(what, seed).str(); }, story_limit);
+        static_cast<std::int64_t>(next), [&] { return play_seed(what, next, options); },
+        story_limit);
+      has_more = next++ < last;
       continue;
     }
-    if (pool.is_empty()) break;
     const auto ended = pool.wait();
     const auto seed = static_cast<std::uint64_t>(ended.ticket);
-    const bool is_broken = !ended.death.empty() || !story_trial{ended.text}.broken.empty();
-    if (is_broken) failing = std::min(seed, failing.value_or(seed));
-    progress.update(++done);
+    results[seed] = read_seed(ended);
+    if (results[seed].has_failed()) {
+      last = std::min(last, seed);
+      has_more = false;
+    }
+    progress.update(std::ssize(results));
   }
-  return failing;
+  results.erase(results.upper_bound(last), results.end());
+  return results;
+}
+
+/// The worst seed stands for the range.
+exit_code play_range(const story& what, const run_options& options) {
+  const auto results = play_seeds(what, seeds_of(options), options);
+  const auto worst =
+    std::ranges::max_element(results, {}, [](const auto& one) { return one.second.rank; });
+  const auto name = "seed " + std::to_string(worst->first);
+  auto origin = origin_of(options, worst->first);
+  origin.range = name
+                 + (worst->second.has_failed() ? " is the first to fail of " : " is the worst of ")
+                 + options.seeds;
+  std::string suites;
+  for (const auto& [seed, result] : results) {
+    origin.seeds.push_back(result.json);
+    if (seed != origin.seed) suites += result.junit;
+  }
+  if (!worst->second.death.empty())
+    fail_without_verdict(name + ": " + worst->second.death, origin, options, suites);
+  return play_here(what, origin, options, suites);
 }
 
 exit_code run(const run_options& options) {
   if (options.is_real && (!options.seeds.empty() || !options.stop_at.empty() || options.shrinks))
     throw command_failed(exit_code::wrong_use,
                          "--seeds, --stop-at and --shrink need virtual time: omit --real");
-  if (!options.stop_at.empty() && (!options.report.empty() || options.shrinks || options.json))
+  if (!options.stop_at.empty()
+      && (!options.report.empty() || options.shrinks || options.json || !options.junit.empty()
+          || !options.seeds.empty()))
     throw command_failed(exit_code::wrong_use,
                          "--stop-at ends the run before it is checked, so it cannot be combined "
-                         "with --report, --shrink or --json");
+                         "with --seeds, --junit, --report, --shrink or --json");
   const auto what = read_or_fail(options.file);
-  const auto seeds = seeds_of(options);
-  if (seeds.first == seeds.last) return play_here(what, seeds.first, options);
-  if (const auto failing = first_failing(what, seeds)) return play_here(what, *failing, options);
-  print("all checks passed with " + grouped(static_cast<std::int64_t>(seeds.last - seeds.first + 1))
-        + " seeds\n");
-  return exit_code::ok;
+  return options.seeds.empty() ? play_here(what, origin_of(options, options.seed), options)
+                               : play_range(what, options);
 }
 
 } // namespace
@@ -182,14 +270,18 @@ void add_scenario_commands(CLI::App& app, action& chosen) {
   auto* seed = command->add_option("--seed", options->seed, "The same seed gives the same run")
                  ->capture_default_str();
   command
-    ->add_option("--seeds", options->seeds,
-                 "Run it with each of these seeds, such as 1..1000, until one fails")
+    ->add_option(
+      "--seeds", options->seeds,
+      "Run it with each of these seeds, such as 1..1000, until one fails; show the worst")
     ->excludes(seed);
-  command->add_flag("--real", options->is_real,
-                    "Use real processes on this machine, in real time; default: virtual time");
+  command
+    ->add_flag("--real", options->is_real,
+               "Use real processes on this machine, in real time; default: virtual time")
+    ->excludes(seed);
   command->add_flag("--shrink", options->shrinks,
                     "On failure, write the smallest scenario that still fails");
   command->add_option("--report", options->report, "Write an HTML report of the run to this file");
+  command->add_option("--junit", options->junit, "Write the checks to this file as JUnit XML");
   command->add_option("--stop-at", options->stop_at,
                       "Stop at this time, such as 2500ms, and show the state of every broker, "
                       "queue, group and client");

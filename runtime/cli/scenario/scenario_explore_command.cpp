@@ -300,15 +300,20 @@ private:
                 .number("seeds", one.runs)
                 .str()
               + "\n");
-    for (const auto& one : violations_)
+    for (const auto& one : violations_) {
+      std::vector<std::string> seeds(one.seeds.size());
+      std::ranges::transform(one.seeds, seeds.begin(),
+                             [](auto seed) { return std::to_string(seed); });
       print(json_line{}
               .text("promise", one.promise)
               .text("detail", one.detail)
               .number("seeds", static_cast<std::int64_t>(one.seeds.size()))
               .number("firstSeed", static_cast<std::int64_t>(one.seeds.front()))
               .text("file", one.file)
+              .raw("allSeeds", json_array(seeds))
               .str()
             + "\n");
+    }
     print(json_line{}
             .number("seeds", played_)
             .number("from", static_cast<std::int64_t>(options_.from))

@@ -7,42 +7,13 @@
 #include "runtime/cli/child_pool.hpp"
 #include "runtime/testing/scenario/explore/explore.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/health_drill.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::program {
-
-namespace {
-
-using scenario::deed;
-
-bool is_fault(const scenario::step& what) {
-  switch (what.what) {
-    case deed::kill:
-    case deed::freeze:
-    case deed::power_cut:
-    case deed::cut:
-    case deed::delay:
-    case deed::lose:
-    case deed::fill_disk:
-    case deed::tear_disk:
-    case deed::damage_disk:
-    case deed::wipe_disk:
-    case deed::restore:
-    case deed::delete_file:
-    case deed::empty_file:
-    case deed::truncate_file:
-    case deed::revert_file:
-    case deed::move_clock: return true;
-    case deed::slow_disk:
-    case deed::stall_disk: return what.by.count() > 0;
-    default: return false;
-  }
-}
-
-} // namespace
 
 std::string story_trial::str() const {
   auto text = std::to_string(lasted.count()) + ' ' + std::to_string(faults) + ' ' + covered.str()
@@ -88,7 +59,7 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
   const auto stage = std::make_unique<scenario::virtual_performance>(seed);
   auto played = scenario::play(what, *stage);
   story_trial result;
-  result.faults = std::ranges::count_if(what.steps, is_fault);
+  result.faults = std::ranges::count_if(what.steps, scenario::is_fault);
   if (!played) {
     // A step that has nothing to work on, such as the tearing of an empty log, proves nothing.
     if (code_of(played.error()) == errc::invalid_parameter) return result;
@@ -121,7 +92,7 @@ story_trial try_story_apart(const scenario::story& what, std::uint64_t seed) {
 std::string shrunk_story_file(const scenario::story& failing, std::uint64_t seed,
                               const std::string& promise) {
   const auto fails = [&](const scenario::story& candidate) {
-    // Another set of checks would apply to a scenario that is no longer long-running.
+    // Only a long-running scenario has an operator who helps it to settle.
     return scenario::check(candidate).empty()
            && scenario::is_long_running(candidate) == scenario::is_long_running(failing)
            && try_story_apart(candidate, seed).breaks(promise);

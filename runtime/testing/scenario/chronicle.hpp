@@ -77,6 +77,18 @@ struct event {
   int attempt = 1;            ///< `begun` at an SDK consumer: as the broker has counted
 };
 
+/// Whether the event says that its step has not taken effect, or only in part.
+inline bool reports_failed_step(const event& what) {
+  const auto has = [&](std::string_view words) {
+    return what.text.find(words) != std::string::npos;
+  };
+  if (what.what == happening::said)
+    return what.text.starts_with(left_out_text) || (what.step >= 0 && has(" does not start: "));
+  return what.what == happening::step_done
+         && (has(", but: ") || has(" was not promoted") || has("a step failed: ")
+             || has("no record was corrupted: "));
+}
+
 /// What the masters hold in the end, when everything is healed and quiet.
 struct stored_message {
   message_place place;
@@ -99,7 +111,7 @@ struct slave_copy {
   std::string who;
   std::string difference; ///< from what its master has, in a sentence; empty: none
 };
-/// A fact that clients cannot see, for the ledger of a long-running scenario.
+/// A fact that clients cannot see, for the ledger.
 struct audit_entry {
   enum class kind : std::uint8_t {
     skipped,          ///< `length` passed, which the times of the history leave out
@@ -133,6 +145,9 @@ struct audit_entry {
   allowance cause{};      ///< why a record was destroyed
   bool is_last = false;   ///< its broker name has no other record of the message for this group
   bool is_in_gap = false; ///< a later record of its log has survived
+  /// If a failover has discarded it: the new master, and the replicas that still had it.
+  std::string successor{};
+  std::vector<std::string> holders{};
 };
 /// What one replica returns of the compacted topics, from their first offsets on.
 struct compacted_replica {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/testing/scenario/judge/ledger.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 
@@ -113,14 +114,13 @@ constexpr std::size_t columns = faults.size() + 1;
 
 bool is_hit(const story& of, const fault& kind, const event& done) {
   const auto& what = of.steps[static_cast<std::size_t>(done.step)];
-  const bool has_failed = done.text.find(", but: ") != std::string::npos
-                          || done.text.find(" was not ") != std::string::npos;
-  if (what.what != kind.what || has_failed) return false;
+  if (what.what != kind.what || reports_failed_step(done)) return false;
   if (kind.of == target::any) return true;
   if (broker_name_of(of, done.who).empty()) return kind.of == target::controller;
   if (kind.of != target::new_replica) return kind.of == target::broker;
   const auto concerns = [&](const step& one) {
-    return one.what <= deed::power_cut && std::ranges::count(one.who, done.who) > 0;
+    return (one.what == deed::start || disturbs(one.what, step_disturbs::process))
+           && std::ranges::count(one.who, done.who) > 0;
   };
   return &*std::ranges::find_if(of.steps, concerns) == &what;
 }
@@ -144,10 +144,13 @@ coverage::coverage() : runs_(features.size() * columns) {}
 
 coverage::coverage(const story& of, const chronicle& run) : coverage() {
   if (!is_long_running(of)) return;
-  const auto entries = make_ledger(of, run);
+  const evidence seen{of, run};
+  const auto entries = make_ledger(seen);
   for (const auto& [column, at] : moments_of(of, run))
     for (const auto& entry : entries) {
-      if (at < entry.acknowledged->at || at >= entry.finished_at) continue;
+      if (entry.acknowledged == entry.sent || at < entry.acknowledged->at
+          || at >= entry.finished_at)
+        continue;
       for (std::size_t row = 0; row < features.size(); ++row)
         if (auto& runs = runs_[row * columns + column]; runs == 0)
           runs = features[row].applies({of, entry, at}) ? 1 : 0;

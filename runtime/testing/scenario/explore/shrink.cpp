@@ -16,9 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 using name_set = std::set<std::string>;
 
-bool is_about_links(deed what) {
-  return what == deed::cut || what == deed::heal || what == deed::delay || what == deed::lose;
-}
+bool is_about_links(deed what) { return form_of(what).of == step_object::links; }
 
 // -- stories without something, and without what cannot be without it -----------------------------
 

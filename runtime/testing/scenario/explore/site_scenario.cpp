@@ -5,6 +5,7 @@
 #include "runtime/testing/scenario/explore/dice.hpp"
 #include "runtime/testing/scenario/explore/lane_scenario.hpp"
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 
 namespace cafmq::scenario {
@@ -15,18 +16,9 @@ using std::chrono::milliseconds;
 
 /// No fault that takes a record from a disk stays, so that no allowance for a loss has a cause.
 bool may_stay(const step& one) {
-  switch (one.what) {
-    case deed::power_cut:
-    case deed::tear_disk:
-    case deed::damage_disk:
-    case deed::wipe_disk:
-    case deed::move_clock:
-    case deed::set_controllers:
-    case deed::force_master: return false;
-    default:
-      return one.what < deed::back_up
-             && (one.what < deed::misplace_tier || one.what > deed::mistype_retention);
-  }
+  return !changes_store(one.what) && !destroys(one.what, step_destroys::uncopied)
+         && !disturbs(one.what, step_disturbs::clock) && one.what != deed::set_controllers
+         && !has_trait(one.what, step_trait::needs_tier | step_trait::needs_stopped_node);
 }
 
 class site_generator {
@@ -38,7 +30,7 @@ public:
   }
 
   story generate() {
-    story_.is_strict = false;
+
     std::erase_if(story_.steps, [](const step& one) { return !may_stay(one); });
     for (const auto& broker : broker_names(story_))
       for (auto number = random_.one_of({2, 2, 3}); number > 0; --number)
@@ -55,6 +47,7 @@ public:
     std::ranges::stable_sort(story_.steps, {}, &step::at);
     const auto end = std::chrono::ceil<milliseconds>(story_.steps.back().at);
     story_.lasts = std::max(story_.lasts, end + milliseconds{1'000});
+    story_.is_strict = has_strict_cluster(story_); // unless the move is forced
     return without_senseless_steps(std::move(story_));
   }
 

@@ -19,7 +19,45 @@ static_assert(is_table_complete(), "allowance_table needs one row for each enume
 bool applies(allowance which, const story& of) {
   return !of.is_strict
          || (!allowance_table[static_cast<std::size_t>(which)].excuses_loss
-             && which != allowance::operator_election);
+             && which != allowance::operator_election && which != allowance::lost_lock
+             && which != allowance::repeated_release && which != allowance::deduplication_window);
+}
+
+std::string_view loss_advice(allowance which) {
+  switch (which) {
+    case allowance::unflushed:
+      return "not flushed before a power failure; set flushDiskType=SYNC_FLUSH";
+    case allowance::async_failover:
+      return "not copied before a failover; set brokerRole=SYNC_MASTER and minInSyncReplicas=2";
+    case allowance::lost_disk:
+    case allowance::torn_log:
+    case allowance::corrupt_record:
+    case allowance::unreachable_replica:
+    case allowance::lost_retry:
+    case allowance::lost_release:
+      return "on no sound disk within reach; three replicas with controllers, "
+             "brokerRole=SYNC_MASTER and minInSyncReplicas=2 survive the loss of one disk";
+    case allowance::operator_resend:
+      return "set aside until `cafmq store truncated --resend`; start the replicas with data first";
+    case allowance::forced_site:
+      return "not copied before a forced move (resend them if the old site returns); a move "
+             "without --force loses nothing";
+    case allowance::forced_master:
+      return "not on the forced master; promote without --force, and leave "
+             "enableElectUncleanMaster off";
+    case allowance::forced_cleanup:
+      return "deleted from a full disk; set cleanFileForciblyEnable=false";
+    case allowance::unsaved_pop:
+      return "expired after a pop that was not saved; raise fileReservedTime";
+    case allowance::reused_offset:
+      return "skipped at reused offsets; restart remoting consumers after a truncation";
+    case allowance::forgotten_group:
+      return "skipped by a group that lost its offsets; set "
+             "consumeFromWhere=CONSUME_FROM_FIRST_OFFSET";
+    case allowance::clock_jump:
+      return "expired by a wrong clock; three replicas with controllers notice one wrong clock";
+    default: return {};
+  }
 }
 
 allowance_counts::allowance_counts(std::string_view text) {

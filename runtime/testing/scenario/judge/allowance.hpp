@@ -131,8 +131,13 @@ inline constexpr std::array allowance_table{
   allowance_row{allowance::operator_election, "operator-election"},
 };
 
-/// In a strict scenario, false for those that excuse a loss or the need for an operator.
+/// In a strict scenario, false for those that excuse a loss, a known defect, or the need for an
+/// operator.
 bool applies(allowance which, const story& of);
+
+/// For users: how a message is lost under this allowance, and what prevents that. Empty: it is not
+/// about a lost message.
+std::string_view loss_advice(allowance which);
 
 /// How often each allowance was used, in one run or in many.
 class allowance_counts {

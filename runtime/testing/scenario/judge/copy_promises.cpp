@@ -43,6 +43,8 @@ private:
   std::map<std::string, std::vector<mark>, std::less<>> marks_;
 };
 
+} // namespace
+
 /// With controllers the in-sync set may shrink to the master, unless minInSyncReplicas forbids it.
 bool waits_for_a_slave(const evidence& seen, std::string_view broker) {
   const auto role = std::ranges::find(seen.of.brokers, broker, &broker_role::name);
@@ -51,8 +53,6 @@ bool waits_for_a_slave(const evidence& seen, std::string_view broker) {
   const auto minimum = setting(role->settings, "minInSyncReplicas");
   return seen.of.controllers == 0 || (!minimum.empty() && minimum != "1");
 }
-
-} // namespace
 
 verdict synchronous_sends_are_copied(const evidence& seen) {
   finding alone;
@@ -84,7 +84,9 @@ verdict synchronous_sends_are_copied(const evidence& seen) {
 verdict only_the_newest_master_acknowledges(const evidence& seen) {
   finding late;
   for (const auto& event : seen.run.events)
-    if (event.what == happening::overstepped)
+    if (event.what == happening::overstepped
+        && (is_in_standby_site(seen.of, event.who) == is_in_standby_site(seen.of, event.text)
+            || !late.excuses(seen.of, seen.replicas.both_served(event.at, event.at))))
       late.add(event.at, event.who,
                [&] { return sentence(event) + " since before " + moment_text(event.at); });
   late.examine(std::ranges::count_if(seen.run.events, [](const event& one) {

@@ -3,39 +3,10 @@
 #include <algorithm>
 #include <span>
 
+#include "runtime/testing/scenario/judge/replica_history.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
+
 namespace cafmq::scenario {
-
-namespace {
-
-bool is_harmless(const step& what) {
-  return what.what == deed::create_topic || sets_flow(what.what) || what.what == deed::back_up
-         || what.what == deed::configure || what.what == deed::recall || what.what == deed::heal
-         || what.what == deed::free_disk || what.what == deed::lose_response; // until it happens
-}
-
-bool is_about_links(const step& what) {
-  return what.what == deed::cut || what.what == deed::delay || what.what == deed::lose;
-}
-
-bool lasts(const step& what) {
-  const bool slows =
-    what.what == deed::slow_disk || what.what == deed::stall_disk || what.what == deed::slow_tier;
-  return is_about_links(what) || what.what == deed::fill_disk || what.what == deed::drain
-         || (slows && what.by.count() > 0) || (what.what == deed::fail_tier && what.amount > 0);
-}
-
-/// Pre: `fault` lasts.
-bool ends(const step& later, const step& fault) {
-  const bool has_same_object = std::ranges::is_permutation(later.who, fault.who);
-  if (is_about_links(fault))
-    return later.what == deed::heal && (later.who.empty() || has_same_object)
-           && (!later.one_way || (fault.one_way && later.who == fault.who));
-  if (fault.what == deed::fill_disk) return later.what == deed::free_disk && has_same_object;
-  if (fault.what == deed::drain) return later.what == deed::cancel_drain && has_same_object;
-  return later.what == fault.what && has_same_object && !lasts(later);
-}
-
-} // namespace
 
 disturbances::disturbances(const story& of, const chronicle& run) : story_(of), run_(run) {
   for (std::size_t i = 0; i < run.events.size(); ++i)
@@ -48,7 +19,8 @@ disturbances::disturbances(const story& of, const chronicle& run) : story_(of), 
 }
 
 bool disturbances::is_client(std::string_view process) const {
-  return std::ranges::count(story_.clients, process, &client_role::name) > 0;
+  return std::ranges::count(story_.clients, process, &client_role::name) > 0
+         || (is_program(story_, std::string{process}) && consumers_of(story_, process).empty());
 }
 
 const step* disturbances::step_done_by(const event& what) const {
@@ -81,16 +53,17 @@ void disturbances::add_step(std::size_t index) {
   const auto* fault = step_done_by(done);
   // Without a step, the simulated operator has acted at the end.
   if (fault == nullptr) return periods_.push_back({{}, done.at, done.at});
-  if (is_harmless(*fault)) return;
+  if (disturbs(fault->what, step_disturbs::nothing)) return;
   auto to = done.at;
   // The operator's command goes on in the background.
-  if (fault->what == deed::promote_site || fault->what == deed::force_site) to = run_.healed;
-  if (lasts(*fault)) {
+  if (disturbs(fault->what, step_disturbs::sites)) to = command_end(*fault, story_, run_);
+  if (is_lasting(*fault)) {
     const auto later = std::span{run_.events}.subspan(index + 1);
     const auto repair = std::ranges::find_if(later, [&](const event& one) {
       return step_done_by(one) != nullptr && ends(*step_done_by(one), *fault);
     });
-    const auto last = fault->what == deed::drain ? run_.healed : std::max(run_.ended, done.at);
+    const auto last =
+      disturbs(fault->what, step_disturbs::routes) ? run_.healed : std::max(run_.ended, done.at);
     to = (repair == later.end() ? last : repair->at) + fault->by;
   }
   const auto from = fault->point ? done.at : std::min(fault->at, done.at);
@@ -101,7 +74,9 @@ void disturbances::add_step(std::size_t index) {
       has_client = true;
     }
   const auto is_server = [&](const std::string& name) { return !is_client(name); };
-  if (!has_client || (!is_about_links(*fault) && std::ranges::any_of(fault->who, is_server)))
+  if (!has_client
+      || (!disturbs(fault->what, step_disturbs::link)
+          && std::ranges::any_of(fault->who, is_server)))
     periods_.push_back({{}, from, to});
 }
 
@@ -118,6 +93,15 @@ bool disturbances::interrupt(const std::vector<std::string_view>& clients, story
   return concern(clients, from, to) || std::ranges::any_of(periods_, [&](const period& one) {
            return one.from <= to && one.to >= from && std::ranges::count(clients, one.client) > 0;
          });
+}
+
+std::int64_t disturbances::attempts_hit(const std::vector<std::string_view>& clients,
+                                        story_time from, story_time interval) const {
+  std::int64_t count = 0;
+  for (const auto& one : periods_)
+    if (one.to >= from && (one.client.empty() || std::ranges::count(clients, one.client) > 0))
+      count += 1 + (one.to - std::max(one.from, from) + interval - story_time{1}) / interval;
+  return count;
 }
 
 std::vector<std::string_view> consumers_of(const story& of, std::string_view group) {

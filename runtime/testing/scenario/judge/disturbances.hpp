@@ -21,6 +21,10 @@ public:
   bool interrupt(const std::vector<std::string_view>& clients, story_time from,
                  story_time to) const;
 
+  /// How many attempts, `interval` apart, they can have interrupted since `from`.
+  std::int64_t attempts_hit(const std::vector<std::string_view>& clients, story_time from,
+                            story_time interval) const;
+
 private:
   struct period {
     std::string_view client; ///< empty: it concerns only servers
@@ -31,7 +35,7 @@ private:
 
   void add_process_event(std::size_t index);
   void add_step(std::size_t index);
-  bool is_client(std::string_view process) const;
+  bool is_client(std::string_view process) const; ///< or a user's program
   const step* step_done_by(const event& what) const;
 
   const story& story_;

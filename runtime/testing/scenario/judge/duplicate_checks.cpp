@@ -13,6 +13,7 @@
 #include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 
@@ -46,6 +47,13 @@ public:
     add(allowance::key_copy, key_copies(message));
     if (is_grpc)
       add(allowance::grpc_resend, message.attempts - 1);
+    else if (client_of(message).sdk == "remoting") // Java makes up to three attempts
+      add(
+        allowance::remoting_resend,
+        seen_.faults.concern({client_of(message).name}, message.sent_at, seen_.send_ended(message))
+            || interruptions(seen_, message) > 0
+          ? 2 - std::min<std::int64_t>(2, std::ranges::count(reasons, allowance::resend_elsewhere))
+          : 0);
     else if (uses_remoting(client_of(message)))
       add(allowance::remoting_resend,
           interruptions(seen_, message) + outages_met(message) + proxies_cut_off(message));
@@ -139,8 +147,7 @@ private:
     return std::ranges::count_if(seen_.losses, [&](const disk_loss& loss) {
       return loss.at >= message.sent_at && loss.at <= seen_.send_ended(message)
              && std::ranges::count(message.stored_on, loss.broker) > 0
-             && (loss.what == deed::tear_disk || loss.what == deed::power_cut
-                 || loss.what == deed::damage_disk);
+             && !destroys(loss.what, step_destroys::store);
     });
   }
 
@@ -184,6 +191,15 @@ public:
         recovery_ = std::max<story_time>(
           {recovery_, milliseconds_in(client.settings, "heartbeatBrokerInterval", 30s),
            milliseconds_in(client.settings, "pollNameServerInterval", 30s)});
+    for (const auto& client : seen.of.clients)
+      for (const auto& broker : seen.of.brokers)
+        if (std::ranges::count(consumers_, client.name) > 0)
+          commit_time_ = std::max<story_time>(
+            commit_time_,
+            2s
+              + milliseconds_in(client.settings, "persistConsumerOffsetInterval",
+                                client.sdk.empty() ? 5s : 10s)
+              + milliseconds_in(settings_of(seen.of, broker), "flushConsumerOffsetInterval", 5s));
     for (const auto& one : seen.events)
       if (const auto client = static_cast<std::size_t>(one.process);
           one.message != unknown && client < seen.audience_of.size()
@@ -196,19 +212,44 @@ public:
     const auto& delivery = group_.deliveries[static_cast<std::size_t>(number)];
     // What makes a producer send twice makes the group get both copies.
     const bool was_resent = message.stored_on.size() > 1 || message.attempts > 1;
-    if (faults_.concern(consumers_, delivery.begun_at - recovery_, delivery.repeated_at)
+    if (const auto* resend = message.first(audit_entry::kind::resent_truncated);
+        resend != nullptr && resend->at <= delivery.repeated_at)
+      return allowance::resent_copy;
+    if (faults_.concern(consumers_, delivery.begun_at - recovery_, uncommitted_until(number))
         || ((was_resent || is_in_two_places(number))
             && faults_.concern({seen_.processes[message.sender]}, message.sent_at - recovery_,
                                delivery.repeated_at)))
       return allowance::redelivery_after_fault;
     if (group_.is_slow || has_waited_for_failure(number, delivery)) return allowance::slow_listener;
-    if (rebalance_may_repeat(seen_, group_)) return allowance::remoting_rebalance;
+    if (rebalance_may_repeat(seen_, group_, delivery.begun_at - recovery_, delivery.repeated_at))
+      return allowance::remoting_rebalance;
     return std::nullopt;
   }
 
 private:
   const seen_event& first_delivery(std::int32_t number) const {
     return **std::ranges::find(deliveries_, number, &seen_event::message);
+  }
+
+  /// A later fault does not bring the message back: its group has finished its queue up to it, and
+  /// the commit has had time to be sent and saved. At most the time of its repetition.
+  story_time uncommitted_until(std::int32_t number) const {
+    const auto repeated = group_.deliveries[static_cast<std::size_t>(number)].repeated_at;
+    const auto& first = first_delivery(number);
+    const auto sets_back = [&](const step& one) {
+      return one.at <= repeated && !destroys(one.what, step_destroys::nothing)
+             && !destroys(one.what, step_destroys::uncopied);
+    };
+    if (first.at + commit_time_ >= repeated || std::ranges::any_of(seen_.of.steps, sets_back)
+        || is_in_two_places(number))
+      return repeated;
+    auto finished = first.at;
+    for (const auto* one : deliveries_)
+      if (one->queue == first.queue && one->offset <= first.offset) {
+        const auto done = group_.deliveries[static_cast<std::size_t>(one->message)].done_at;
+        finished = std::max(finished, done < 0s ? repeated : done);
+      }
+    return std::min(repeated, finished + commit_time_);
   }
 
   bool is_in_two_places(std::int32_t number) const {
@@ -237,6 +278,7 @@ private:
   const audience& group_;
   std::vector<std::string_view> consumers_;
   std::vector<const seen_event*> deliveries_;
+  story_time commit_time_{0};
   story_time recovery_{0}; ///< after a fault, until the consumers have their routes and queues
 };
 
@@ -261,9 +303,9 @@ verdict each_message_is_stored_once(const evidence& seen) {
 
 verdict nothing_is_repeated_without_a_fault(const evidence& seen) {
   finding repeated;
-  const disturbances faults{seen.of, seen.run};
+
   for (const auto& one : seen.audiences) {
-    const repeat_rules rules{seen, faults, one};
+    const repeat_rules rules{seen, seen.faults, one};
     for (std::size_t i = 0; i < one.deliveries.size(); ++i) {
       const auto& delivery = one.deliveries[i];
       repeated.examine(delivery.tries);

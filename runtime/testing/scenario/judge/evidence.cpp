@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
@@ -59,6 +60,9 @@ evidence::evidence(const story& a_story, const chronicle& a_run)
   list_power_cuts();
   read_last_look();
   read_audit();
+  inferred_ = infer_audit(*this);
+  for (const auto& one : inferred_)
+    messages[static_cast<std::size_t>(names_.find(one.message))].audit.push_back(&one);
 }
 
 void evidence::list_audiences() {
@@ -181,23 +185,14 @@ bool evidence::is_sender(std::int32_t process) const {
 void evidence::read_step(const event& done) {
   if (done.step < 0 || static_cast<std::size_t>(done.step) >= of.steps.size()) return;
   const auto& step = of.steps[static_cast<std::size_t>(done.step)];
-  switch (step.what) {
-    case deed::tear_disk:
-    case deed::wipe_disk:
-    case deed::damage_disk:
-      for (const auto& broker : step.who)
-        add_loss(next_start(run, broker, done.at), step.what, broker, step.amount);
-      break;
-    case deed::delete_topic: // each broker in its time
-      losses.push_back({done.at, step.what, {}, step.topic, 0, {}, step.at});
-      break;
-    case deed::create_topic: // it may be there already, and have more queues
-    case deed::change_topic: // a queue goes when every group has read it, however long that takes
-      losses.push_back(
-        {std::max(done.at, run.healed), deed::change_topic, {}, step.topic, step.queues});
-      break;
-    default: break;
-  }
+  if (disturbs(step.what, step_disturbs::store) && !destroys(step.what, step_destroys::file))
+    for (const auto& broker : step.who)
+      add_loss(next_start(run, broker, done.at), step.what, broker, step.amount);
+  else if (step.what == deed::delete_topic) // each broker in its time
+    losses.push_back({done.at, step.what, {}, step.topic, 0, {}, step.at});
+  else if (form_of(step.what).amount == "queues") // a queue goes when every group has read it
+    losses.push_back(
+      {std::max(done.at, run.healed), deed::change_topic, {}, step.topic, step.queues});
 }
 
 void evidence::read_send(const event& what, const seen_event& seen) {
@@ -281,7 +276,10 @@ void evidence::read_last_look() {
       continue;
     }
     const auto message = stored.message.empty() ? unknown : names_.find(stored.message);
-    if (message == unknown) strangers.push_back(&stored);
+    // Neither a program's message nor one that compaction has removed has a name.
+    const bool is_nameless =
+      stored.message.empty() && (!run.outputs.empty() || is_compacted(of, stored.place.topic));
+    if (message == unknown && !is_nameless) strangers.push_back(&stored);
     if (index >= std::ssize(queue.held))
       queue.held.resize(static_cast<std::size_t>(index) + 1, queue_fate::absent);
     queue.held[static_cast<std::size_t>(index)] =
@@ -325,26 +323,8 @@ void evidence::add_expired(std::int32_t number, const message_place& place) {
   fate.stored_on.push_back(queue.broker);
 }
 
-bool evidence::may_hide_damage(std::string_view broker, story_time since) const {
-  return !run.end.has_read_disks && std::ranges::any_of(losses, [&](const disk_loss& loss) {
-    return loss.broker == broker && loss.at >= since
-           && (loss.what == deed::tear_disk || loss.what == deed::damage_disk);
-  });
-}
-
 bool evidence::is_wanted(const audience& group, const message_fate& message) const {
   return subscribes_to(*group.role, role_of(message), number_of(message.name));
-}
-
-bool is_disturbed(const story& of, story_time until) {
-  const auto is_client = [&](const std::string& name) {
-    return std::ranges::find(of.clients, name, &client_role::name) != of.clients.end();
-  };
-  return std::ranges::any_of(of.steps, [&](const step& one) {
-    return one.at <= until && one.what != deed::start && one.what != deed::create_topic
-           && !sets_flow(one.what)
-           && !(one.what == deed::stop && std::ranges::all_of(one.who, is_client));
-  });
 }
 
 /// Messages come eight at a time, and wait for each other.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -7,7 +8,9 @@
 #include <vector>
 
 #include "runtime/testing/scenario/chronicle.hpp"
+#include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/name_table.hpp"
+#include "runtime/testing/scenario/judge/replica_history.hpp"
 
 namespace cafmq::scenario {
 
@@ -39,6 +42,12 @@ struct message_fate {
   std::vector<std::string_view> stored_on{}; ///< the broker name of each copy, also of expired ones
   std::vector<const audit_entry*> audit{};
 
+  /// Null: the audit has no such entry of it.
+  const audit_entry* first(audit_entry::kind what) const {
+    const auto found = std::ranges::find(audit, what, &audit_entry::what);
+    return found == audit.end() ? nullptr : *found;
+  }
+  bool has_send_ok() const { return outcome == send_outcome::acknowledged && is_confirmed(); }
   bool waits() const { return has_transaction || has_delay_level || delay.count() > 0; }
   bool is_confirmed() const { return was_synced && was_copied; } ///< by SEND_OK
 };
@@ -107,7 +116,7 @@ struct seen_event {
 /// Something that may take messages from a broker's disk.
 struct disk_loss {
   story_time at;
-  deed what; ///< power_cut, tear_disk, damage_disk, wipe_disk, delete_topic or change_topic
+  deed what;                 ///< one that destroys records or a topic
   std::string_view broker{}; ///< its broker name; empty: all
   std::string_view topic{};  ///< empty: all
   std::int64_t amount = 0;   ///< as in its step; change_topic: the queues that are left
@@ -126,6 +135,8 @@ struct evidence {
 
   const story& of;
   const chronicle& run;
+  replica_history replicas{of, run};
+  disturbances faults{of, run};
   name_table processes; ///< the story's clients first, so their numbers are those in the story
   std::vector<message_fate> messages{}; ///< as they were sent
   std::vector<queue_fate> queues{};
@@ -151,9 +162,18 @@ struct evidence {
   std::string_view broker_of(const message_fate& message) const {
     return message.queue == unknown ? message.waits_at : queue(message.queue).broker;
   }
-  /// With real processes nobody knows which records a torn or corrupt disk has lost. Whether this
-  /// broker name has had such a disk since.
-  bool may_hide_damage(std::string_view broker, story_time since) const;
+  /// The replica that has acknowledged it, as far as that is known.
+  std::string_view master_of(const message_fate& message) const {
+    return message.member != unknown ? processes[message.member]
+                                     : replicas.master_at(broker_of(message), message.told_at);
+  }
+  /// No queue can have a higher offset.
+  std::int64_t offsets_max() const {
+    auto result = 1'000 + 4 * std::ssize(messages);
+    for (const auto& one : queues)
+      result += run.outputs.empty() ? 0 : 2 * one.end;
+    return result;
+  }
   /// Until then it was in flight.
   story_time send_ended(const message_fate& message) const {
     return message.outcome == send_outcome::none ? run.healed : message.told_at;
@@ -175,13 +195,17 @@ private:
   void read_audit();
   void add_expired(std::int32_t number, const message_place& place);
 
+  std::vector<audit_entry> inferred_;
   name_table names_; ///< of messages
   std::int32_t last_queue_ = unknown;
 };
 
-/// Whether anything has happened by `until` but that consumers joined and left and topics were
-/// created. Otherwise C2 holds.
-bool is_disturbed(const story& of, story_time until);
+/// The records that the steps may have destroyed, if nobody has read the disks, and those that have
+/// expired, if nobody has watched them.
+std::vector<audit_entry> infer_audit(const evidence& seen);
+
+/// Whether SEND_OK of this broker name always needs a slave.
+bool waits_for_a_slave(const evidence& seen, std::string_view broker);
 
 /// Whether a pop consumer's work on one response may take longer than its invisible time.
 bool outlasts_invisible_time(const member_role& member);

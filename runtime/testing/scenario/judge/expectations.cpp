@@ -5,6 +5,7 @@
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
+#include "runtime/testing/scenario/judge/run_summary.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -66,7 +67,7 @@ verdict consumes_in_order(const evidence& seen, const std::string& group) {
   finding mixed;
   std::vector<std::vector<std::int32_t>> begun(seen.queues.size() * seen.audiences.size());
   std::vector<std::int64_t> newest(begun.size(), -1);
-  const auto offsets_max = 1'000 + 4 * static_cast<std::int64_t>(seen.messages.size());
+  const auto offsets_max = seen.offsets_max();
   for (const auto& event : seen.events) {
     if (event.what != happening::begun || event.queue == unknown || event.message == unknown
         || event.offset < 0 || event.offset > offsets_max
@@ -157,14 +158,12 @@ verdict lag_at_most(const evidence& seen, const std::string& group, std::int64_t
 }
 
 verdict failed_at_most(const evidence& seen, const sender_expectation& expected,
-                       const sender_role& role, std::int32_t sender) {
+                       std::int32_t sender) {
   finding failed;
-  std::int64_t messages = 0;
   for (const auto& message : seen.messages) {
     const bool has_failed =
       message.outcome == send_outcome::refused || message.outcome == send_outcome::in_doubt;
     if (message.sender != sender || !has_failed) continue;
-    ++messages;
     failed.add(message.told_at, expected.client, [&] {
       return "message " + std::string{message.name}
              + (message.outcome == send_outcome::refused ? " was refused at "
@@ -172,9 +171,7 @@ verdict failed_at_most(const evidence& seen, const sender_expectation& expected,
              + moment_text(message.told_at);
     });
   }
-  // A batch is sent, and fails, as a whole.
-  const auto batch = std::max(role.batch, 1);
-  const auto sends = (messages + batch - 1) / batch;
+  const auto sends = failed_sends(seen, sender);
   const auto sends_max = *expected.failed_max;
   auto promise = expected.client + " has at most " + std::to_string(sends_max) + " failed sends";
   const auto figure = std::to_string(sends) + " failed";
@@ -209,38 +206,9 @@ verdict uncopied_at_most(const evidence& seen, const sender_expectation& expecte
   return result;
 }
 
-/// The longest time without an acknowledgement in which the sender waited for one. Where it was
-/// dead or frozen, the cluster owed it nothing.
 verdict pauses_at_most(const evidence& seen, const sender_expectation& expected,
                        std::int32_t sender) {
-  constexpr story_time nothing{-1};
-  story_time since = nothing; ///< the last acknowledgement, or the first send behind it
-  story_time from{0};
-  story_time longest{0};
-  std::int64_t under_way = 0;
-  const auto end_pause = [&](story_time at) {
-    if (since != nothing && at - since > longest) {
-      longest = at - since;
-      from = since;
-    }
-  };
-  for (const auto& event : seen.events) {
-    if (event.process != sender) continue;
-    if (event.what <= happening::thawed) {
-      if (event.what != happening::started && event.what != happening::thawed) end_pause(event.at);
-      since = nothing;
-      under_way = event.what == happening::thawed ? under_way : 0;
-    } else if (event.what == happening::sent) {
-      ++under_way;
-      if (since == nothing) since = event.at;
-    } else if (event.what == happening::acknowledged) {
-      end_pause(event.at);
-      since = --under_way > 0 ? event.at : nothing;
-    } else {
-      --under_way;
-    }
-  }
-  end_pause(std::max(seen.run.ended, since));
+  const auto [from, longest] = longest_pause(seen, sender);
   const auto limit = story_time{*expected.pause_max};
   const auto figure = "the longest pause took " + length_text(longest)
                       + (longest.count() > 0 ? ", from " + moment_text(from) + " on" : "");
@@ -253,27 +221,71 @@ verdict pauses_at_most(const evidence& seen, const sender_expectation& expected,
   return result;
 }
 
+verdict loses_at_most(const std::string& who, std::int64_t lost_max,
+                      const std::set<const message_fate*>& lost) {
+  verdict result{who + " loses at most " + std::to_string(lost_max) + " messages",
+                 std::ssize(lost) <= lost_max, grouped(std::ssize(lost)) + " lost"};
+  if (!result.is_kept) {
+    result.detail += ", first " + told_text(**lost.begin());
+    result.at = (*lost.begin())->told_at;
+    result.who = who;
+  }
+  return result;
+}
+
+/// Those with SEND_OK that it has neither consumed nor has as dead letters.
+std::set<const message_fate*> missed_by(const evidence& seen, const std::string& group) {
+  std::set<const message_fate*> missed;
+  const auto is_dead_letter = [&](const audit_entry* one) {
+    return one->what == audit_entry::kind::dead_letter && one->who == group;
+  };
+  each_delivery(seen, group, [&](const auto& message, const auto& delivery, const auto& one) {
+    const bool needed_resend = std::ranges::any_of(message.audit, [&](const audit_entry* fact) {
+      return fact->what == audit_entry::kind::resent_truncated && fact->at <= delivery.begun_at;
+    });
+    if (message.is_confirmed() && seen.is_wanted(one, message)
+        && (delivery.done_at.count() < 0 || needed_resend)
+        && std::ranges::none_of(message.audit, is_dead_letter))
+      missed.insert(&message);
+  });
+  return missed;
+}
+
 } // namespace
 
 std::vector<verdict> judge_group(const evidence& seen, const group_expectation& expected) {
   std::vector<verdict> verdicts;
   const auto& group = expected.group;
-  if (expected.everything) verdicts.push_back(consumes_everything(seen, group));
+  if (expected.lost_max)
+    verdicts.push_back(loses_at_most(group, *expected.lost_max, missed_by(seen, group)));
+  else if (expected.everything)
+    verdicts.push_back(consumes_everything(seen, group));
   if (expected.in_order) verdicts.push_back(consumes_in_order(seen, group));
   if (expected.repeats_max) verdicts.push_back(repeats_at_most(seen, group, *expected.repeats_max));
   if (expected.within) verdicts.push_back(consumes_within(seen, group, *expected.within));
   if (expected.lag_max) verdicts.push_back(lag_at_most(seen, group, *expected.lag_max));
+  if (std::ranges::count(seen.audiences, group, &audience::group) == 0)
+    for (auto& one : verdicts)
+      one = unchecked(one, "no consumer of this group reports its messages");
   return verdicts;
 }
 
-std::vector<verdict> judge_sender(const evidence& seen, const sender_expectation& expected) {
+std::vector<verdict> judge_sender(const evidence& seen, const sender_expectation& expected,
+                                  const std::set<std::string>& lost) {
   std::vector<verdict> verdicts;
   const auto client = std::ranges::find(seen.of.clients, expected.client, &client_role::name);
   if (client == seen.of.clients.end()) return verdicts;
   const auto* role = std::get_if<sender_role>(&client->does);
   if (!role) return verdicts;
   const auto number = static_cast<std::int32_t>(client - seen.of.clients.begin());
-  if (expected.failed_max) verdicts.push_back(failed_at_most(seen, expected, *role, number));
+  if (expected.lost_max) {
+    std::set<const message_fate*> own;
+    for (const auto& message : seen.messages)
+      if (message.sender == number && lost.contains(std::string{message.name}))
+        own.insert(&message);
+    verdicts.push_back(loses_at_most(expected.client, *expected.lost_max, own));
+  }
+  if (expected.failed_max) verdicts.push_back(failed_at_most(seen, expected, number));
   if (expected.uncopied_max) verdicts.push_back(uncopied_at_most(seen, expected, *role, number));
   if (expected.pause_max) verdicts.push_back(pauses_at_most(seen, expected, number));
   return verdicts;

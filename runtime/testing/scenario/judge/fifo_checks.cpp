@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
@@ -38,7 +39,10 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
     const auto number = group_of.size();
     group_of.push_back(message_group_of(std::string{seen.processes[one.sender]}, seen.role_of(one),
                                         number_of(one.name)));
-    if (blocks_successors(one, group, group.deliveries[number]))
+    const bool is_left_behind =
+      !one.is_at_place && reason_to_be_gone(seen, one) == allowance::forced_site;
+    if (blocks_successors(one, group, group.deliveries[number])
+        && !(is_left_behind && overtaken.excuses(seen.of, allowance::forced_site)))
       unfinished[group_of.back()].insert(static_cast<std::int32_t>(number));
   }
   const retention_rules retention{seen.of, seen.run};

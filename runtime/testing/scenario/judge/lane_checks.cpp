@@ -12,6 +12,9 @@ namespace {
 
 /// The family owes what its parent subscribes to, whatever its lanes do.
 story with_lanes_merged(story of) {
+  for (const auto& [lane, parent] : lane_parents(of))
+    for (auto& expected : of.groups)
+      if (expected.group == lane) expected.group = parent;
   for (auto& client : of.clients) {
     auto* member = std::get_if<member_role>(&client.does);
     if (member == nullptr || member->lane_of.empty()) continue;
@@ -41,17 +44,20 @@ bool was_handed_over(const story& of, const chronicle& run, const std::string& l
 /// The parent gets a message of a lane only by a handover. Two lanes never share one.
 verdict each_message_has_one_group(const story& of, const chronicle& run) {
   finding shared;
+  const replica_history sites{of, run};
   std::int64_t in_lanes = 0;
-  std::map<std::pair<std::string_view, message_place>, const member_role*> first;
+  std::map<std::pair<std::string_view, message_place>, std::pair<const member_role*, story_time>>
+    first;
   for (const auto& one : run.events) {
-    if (one.what != happening::begun) continue;
+    if (one.what != happening::begun || one.message.empty()) continue;
     const auto& own =
       std::get<member_role>(std::ranges::find(of.clients, one.who, &client_role::name)->does);
     const bool is_lane = !own.lane_of.empty();
     in_lanes += is_lane ? 1 : 0;
     if (one.place.topic != own.topic) continue;
-    const auto& other =
-      *first.try_emplace({is_lane ? own.lane_of : own.group, one.place}, &own).first->second;
+    const auto& earlier =
+      first.try_emplace({is_lane ? own.lane_of : own.group, one.place}, &own, one.at).first->second;
+    const auto& other = *earlier.first;
     // A reset of the parent is how an operator replays what a lane has consumed.
     const auto resets_parent = [&](const step& it) {
       return it.what == deed::replay && it.at <= one.at
@@ -63,6 +69,7 @@ verdict each_message_has_one_group(const story& of, const chronicle& run) {
         && was_handed_over(of, run, is_lane ? own.group : other.group, one)
         && shared.excuses(of, allowance::redelivery_after_fault))
       continue;
+    if (shared.excuses(of, sites.left_behind(earlier.second, one.at))) continue;
     shared.add(one.at, one.who, [&] {
       return one.who + " got message " + one.message + " at " + moment_text(one.at)
              + ", which group " + other.group + " had got before";
@@ -86,7 +93,6 @@ std::map<std::string, std::string> lane_parents(const story& of) {
 
 std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run) {
   auto verdicts = judge_groups(with_lanes_merged(of), run);
-  if (has_step(of, {deed::force_site})) return verdicts; // both sites may deliver a message
   const evidence apart{of, run};
   for (const auto& own :
        {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart),

@@ -9,6 +9,7 @@
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/pop_rules.hpp"
+#include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
@@ -29,61 +30,47 @@ std::string_view recipient_of(const client_role& consumer) {
 
 class accountant {
 public:
-  accountant(const story& of, const chronicle& run)
-      : story_(of), run_(run), retention_(of, run), faults_(of, run) {
-    for (const auto& client : of.clients) {
+  explicit accountant(const evidence& seen)
+      : seen_(seen), story_(seen.of), run_(seen.run), retention_(story_, run_) {
+    for (const auto& client : story_.clients) {
       clients_[client.name] = &client;
       if (std::holds_alternative<member_role>(client.does))
         recipients_[recipient_of(client)].push_back(&client);
     }
-    for (const auto& one : run.events)
+    for (const auto& one : run_.events)
       if (one.what <= happening::thawed || one.what == happening::leads)
         lives_.push_back(&one);
       else if (!one.message.empty())
         events_[one.message].push_back(&one);
-    for (const auto& one : run.end.audit)
-      if (!one.message.empty()) audit_[one.message].push_back(&one);
   }
 
   std::vector<ledger_entry> account() {
     std::vector<ledger_entry> ledger;
-    for (const auto& one : run_.events) {
-      if (one.what != happening::acknowledged) continue;
-      for (const auto& [recipient, consumers] : recipients_)
-        if (auto entry = entry_for(one, consumers)) {
-          decide(*entry);
-          ledger.push_back(std::move(*entry));
-        }
-    }
+    for (const auto& message : seen_.messages)
+      for (const auto& group : seen_.audiences)
+        if ((message.outcome == send_outcome::acknowledged || message.copies > 0) && group.is_there
+            && !group.is_choosy && seen_.is_wanted(group, message))
+          decide(ledger.emplace_back(entry_for(message, group)));
     return ledger;
   }
 
 private:
-  /// Another status than SEND_OK says that a failover may lose it. It also rolls a transaction
-  /// back.
-  bool is_safe(const event& receipt) const {
-    const auto& sender = std::get<sender_role>(clients_.at(receipt.who)->does);
-    const auto joins_later = [&](const step& one) {
-      return one.what == deed::join_controllers && one.at > receipt.at;
-    };
-    const bool has_fixed_master =
-      story_.controllers == 0 || std::ranges::any_of(story_.steps, joins_later);
-    return receipt.text.empty() || (has_fixed_master && !sender.transactions);
-  }
-
-  std::optional<ledger_entry> entry_for(const event& receipt,
-                                        const std::vector<const client_role*>& consumers) {
-    const auto& events = events_[receipt.message];
-    ledger_entry entry{events.front(), &receipt, clients_.at(receipt.who), consumers.front()};
-    const auto wants_it = [&](const client_role* one) {
-      return subscribes_to(std::get<member_role>(one->does), entry.sender(),
-                           number_of(receipt.message));
-    };
-    if (!std::ranges::all_of(consumers, wants_it)) return std::nullopt;
+  ledger_entry entry_for(const message_fate& message, const audience& group) const {
+    const auto& events = events_.at(message.name);
+    const auto& consumers = recipients_.at(group.member.empty() ? group.group : group.member);
+    ledger_entry entry{message,
+                       group,
+                       events.front(),
+                       events.front(),
+                       clients_.at(seen_.processes[message.sender]),
+                       consumers.front()};
     for (const auto* one : events)
-      if (std::ranges::count(consumers, clients_.at(one->who)) > 0) entry.deliveries.push_back(one);
-    for (const auto* one : audit_[receipt.message])
-      if (one->who.empty() || one->who == entry.member().group) entry.audit.push_back(one);
+      if (one->what == happening::acknowledged)
+        entry.acknowledged = one;
+      else if (std::ranges::count(consumers, one->who, &client_role::name) > 0)
+        entry.deliveries.push_back(one);
+    for (const auto* one : message.audit)
+      if (one->who.empty() || one->who == group.group) entry.audit.push_back(one);
     return entry;
   }
 
@@ -106,7 +93,7 @@ private:
         && end_of(number_of(entry.sent->message)) == transaction_state::rollback)
       end(disposition::rolled_back, entry.acknowledged);
     end(disposition::consumed, entry.first(happening::consumed),
-        when(is_safe(*entry.acknowledged) && needed_resend(entry), allowance::operator_resend));
+        needed_resend(entry) ? reason_to_resend(seen_, entry.message) : std::nullopt);
     if (entry.member().broadcasting)
       end(disposition::consumed, entry.first(happening::failed), allowance::failed_broadcast);
     end(disposition::recalled, entry.first(fact::recalled));
@@ -114,12 +101,13 @@ private:
     if (const auto* dead = entry.first(fact::dead_letter);
         entry.first(happening::failed) != nullptr)
       end(disposition::dead_lettered, dead);
-    else if (dead != nullptr && may_time_out(story_, faults_, entry.member().group, entry.sent->at))
+    else if (dead != nullptr
+             && may_time_out(story_, seen_.faults, entry.member().group, entry.sent->at))
       end(disposition::dead_lettered, dead, allowance::timed_out_delivery);
     if (const auto* parked = entry.first(fact::parked); sender.is_undecided)
       end(disposition::waiting, parked);
     else if (parked != nullptr
-             && may_stay_undecided(story_, faults_, entry.producer->name, entry.sent->at,
+             && may_stay_undecided(story_, seen_.faults, entry.producer->name, entry.sent->at,
                                    entry.acknowledged->at))
       end(disposition::waiting, parked, allowance::parked_transaction);
     if (entry.result != disposition::lost) return;
@@ -128,9 +116,10 @@ private:
         excuse(disposition::expired, one, expiry_of(entry, *one));
       else if (one->what == fact::kept)
         excuse(disposition::expired, one, own_expiry_of(entry, *one));
-    for (const auto* one : entry.audit)
-      if (one->what == fact::destroyed && is_safe(*entry.acknowledged))
-        excuse(disposition::destroyed, one, reason_to_miss(*one, story_));
+    if (entry.result != disposition::lost) return;
+    const auto gone = reason_to_be_gone(seen_, entry.message, entry.group.group);
+    excuse(disposition::destroyed, entry.first(fact::destroyed), gone);
+    excuse(disposition::destroyed, entry.acknowledged, gone);
     if (entry.result != disposition::lost) return;
     excuse(disposition::destroyed, entry.acknowledged, limit_of(entry));
     if (entry.result != disposition::lost) return;
@@ -264,7 +253,7 @@ private:
     const auto is_tried = [&](const event* one) {
       return destroyed == nullptr || one->at >= since;
     };
-    if (!is_direct(entry) || std::ranges::any_of(entry.deliveries, is_tried)) return false;
+    if (entry.message.waits() || std::ranges::any_of(entry.deliveries, is_tried)) return false;
     const auto& place = entry.acknowledged->place;
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
     return std::ranges::any_of(run_.events, [&](const event& one) {
@@ -272,7 +261,8 @@ private:
              && one.place.queue == place.queue && one.place.broker == place.broker
              && one.place.topic == place.topic
              && std::ranges::count(consumers, one.who, &client_role::name) > 0
-             && events_.at(one.message).front()->at >= since && !expiry_at(entry, one.at);
+             && !one.message.empty() && events_.at(one.message).front()->at >= since
+             && !expiry_at(entry, one.at);
     });
   }
 
@@ -292,12 +282,6 @@ private:
           && !expiry_at(entry, one.at))
         result = one.place.offset <= place.offset;
     return result;
-  }
-
-  /// Its receipt names its place in its queue.
-  static bool is_direct(const ledger_entry& entry) {
-    const auto& sender = entry.sender();
-    return !sender.transactions && sender.delay == 0s && sender.delay_level == 0;
   }
 
   /// From then on it may have been a dead letter. Null if it was resent and did not fail again.
@@ -321,26 +305,36 @@ private:
 
   // -- documented limits --------------------------------------------------------------------------
   std::optional<allowance> limit_of(const ledger_entry& entry) const {
-    if (!is_safe(*entry.acknowledged)) return allowance::unconfirmed_send;
-    for (const auto& one : story_.steps) {
-      if (one.topic != entry.sender().topic) continue;
-      if (one.what == deed::delete_topic && one.at + 3s >= entry.sent->at)
-        return allowance::deleted_topic;
-      if (one.what == deed::change_topic && entry.member().broadcasting
-          && std::ranges::any_of(places_of(entry), [&](const message_place& place) {
-               return place.topic == one.topic && place.queue >= one.queues;
-             }))
-        return allowance::removed_queue;
-    }
+    // A transaction without SEND_OK is rolled back.
+    if (entry.message.copies == 0 && entry.message.has_transaction && !entry.message.is_confirmed())
+      return allowance::unconfirmed_send;
+    const auto is_removed = [&](const message_place& place) {
+      return is_removed_queue(seen_, place.topic, place.queue);
+    };
+    if (entry.message.copies == 0 && std::ranges::any_of(places_of(entry), is_removed)
+        && (came_later(entry) || (entry.member().broadcasting && !story_.is_strict)))
+      return allowance::removed_queue;
     if (const auto why = precedes_group(entry)) return why;
     if (reuses_offset(entry)) return allowance::reused_offset;
     return std::nullopt;
   }
 
+  /// A queue that goes waits only for groups that have read its topic since that was created.
+  bool came_later(const ledger_entry& entry) const {
+    story_time made{0};
+    for (const auto& loss : seen_.losses)
+      if (loss.what == deed::delete_topic && loss.at <= entry.sent->at
+          && loss.topic == entry.group.topic)
+        made = loss.at;
+    return std::ranges::none_of(entry.group.deliveries, [&](const audience::delivery& one) {
+      return one.begun_at >= made && one.begun_at <= entry.message.told_at;
+    });
+  }
+
   /// A group that starts at the last offset does not get earlier messages.
   std::optional<allowance> precedes_group(const ledger_entry& entry) const {
     const auto start = setting(entry.consumer->settings, "consumeFromWhere");
-    if (start.empty() || start == "CONSUME_FROM_FIRST_OFFSET") return std::nullopt;
+    if (start != "CONSUME_FROM_LAST_OFFSET" || !is_long_running(story_)) return std::nullopt;
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
     const auto has_joined = [&](story_time by) {
       return std::ranges::any_of(lives_, [&](const event* one) {
@@ -424,7 +418,7 @@ private:
     for (const auto& one : run_.end.messages)
       if (one.message == entry.sent->message) places.push_back(one.place);
     for (const auto* one : events_.at(entry.sent->message))
-      if (one->what == happening::begun || (one == entry.acknowledged && is_direct(entry)))
+      if (one->what == happening::begun || (one == entry.acknowledged && !entry.message.waits()))
         places.push_back(one->place);
     return places;
   }
@@ -433,7 +427,7 @@ private:
   bool reuses_offset(const ledger_entry& entry) const {
     const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
     const auto is_remoting = [](const client_role* one) { return uses_remoting(*one); };
-    if (std::ranges::none_of(consumers, is_remoting)) return false;
+    if (std::ranges::none_of(consumers, is_remoting) || !may_reuse_offsets(seen_)) return false;
     const auto places = places_of(entry);
     const auto had_other = [&](const auto& one) {
       return one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
@@ -447,14 +441,8 @@ private:
       return one.what == happening::begun && had_other(one)
              && std::ranges::count(consumers, one.who, &client_role::name) > 0;
     };
-    const auto was_acknowledged = [&](const event& one) {
-      return one.what == happening::acknowledged && had_other(one);
-    };
-    return std::ranges::any_of(run_.end.audit, was_given_up)
-           || (has_step(story_, {deed::force_site})
-               && std::ranges::any_of(run_.events, was_acknowledged))
-           || (has_step(story_, {deed::wipe_disk})
-               && std::ranges::any_of(run_.events, was_consumed));
+    return std::ranges::any_of(run_.events, was_consumed)
+           || (is_long_running(story_) && std::ranges::any_of(run_.end.audit, was_given_up));
   }
 
   std::string loss_of(const ledger_entry& entry) const {
@@ -469,15 +457,15 @@ private:
     return text;
   }
 
+  const evidence& seen_;
   const story& story_;
   const chronicle& run_;
   retention_rules retention_;
-  disturbances faults_;
+
   std::map<std::string_view, const client_role*> clients_;
   std::map<std::string_view, std::vector<const client_role*>> recipients_;
   std::vector<const event*> lives_; ///< of processes, and changes of the master
-  std::map<std::string_view, std::vector<const event*>> events_;      ///< by message
-  std::map<std::string_view, std::vector<const audit_entry*>> audit_; ///< by message
+  std::map<std::string_view, std::vector<const event*>> events_; ///< by message
 };
 
 } // namespace
@@ -492,8 +480,6 @@ const audit_entry* ledger_entry::first(audit_entry::kind what) const {
   return found == audit.end() ? nullptr : *found;
 }
 
-std::vector<ledger_entry> make_ledger(const story& of, const chronicle& run) {
-  return accountant{of, run}.account();
-}
+std::vector<ledger_entry> make_ledger(const evidence& seen) { return accountant{seen}.account(); }
 
 } // namespace cafmq::scenario

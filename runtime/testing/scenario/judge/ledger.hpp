@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/testing/scenario/chronicle.hpp"
+#include "runtime/testing/scenario/judge/evidence.hpp"
 #include "runtime/testing/scenario/judge/judgement.hpp"
 
 namespace cafmq::scenario {
@@ -22,10 +22,12 @@ enum class disposition : std::uint8_t {
   lost,
 };
 
-/// One acknowledged message and one group, or one broadcasting consumer.
+/// One message that is acknowledged or stored, and one group, or one broadcasting consumer.
 struct ledger_entry {
+  const message_fate& message;
+  const audience& group;
   const event* sent = nullptr;
-  const event* acknowledged = nullptr;
+  const event* acknowledged = nullptr; ///< without a receipt, the same as `sent`
   const client_role* producer = nullptr;
   const client_role* consumer = nullptr;  ///< the first one of the group
   std::vector<const event*> deliveries{}; ///< `begun`, `consumed` and `failed`, by time
@@ -42,12 +44,18 @@ struct ledger_entry {
   const audit_entry* first(audit_entry::kind what) const;
 };
 
-/// Accounts for every acknowledged message of a long-running scenario. Groups with a filter are
-/// left out. The entries point into `of` and `run`.
-std::vector<ledger_entry> make_ledger(const story& of, const chronicle& run);
+/// Accounts for every message and each group that subscribes to it, in any kind of run. The entries
+/// point into `seen`.
+std::vector<ledger_entry> make_ledger(const evidence& seen);
 
-/// The checks of a long-running scenario: no entry is lost, nothing arrives that must not or before
-/// its time, and truncated records are set aside.
-std::vector<verdict> judge_ledger(const story& of, const chronicle& run);
+/// D1 to D3: each acknowledged message stays where its receipt says, for its retention.
+verdict nothing_acknowledged_is_lost(const evidence& seen);
+/// C1: each group gets what it subscribes to.
+verdict all_that_is_stored_is_consumed(const evidence& seen);
+/// X1, X2, X6: what is rolled back, undecided or recalled does not come.
+verdict nothing_withdrawn_is_delivered(const evidence& seen);
+/// T1: no delayed message comes before its time.
+verdict delayed_messages_come_in_time(const evidence& seen);
+verdict truncated_records_are_set_aside(const evidence& seen);
 
 } // namespace cafmq::scenario

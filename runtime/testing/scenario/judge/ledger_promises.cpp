@@ -2,21 +2,23 @@
 #include <array>
 #include <optional>
 
+#include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
 namespace {
 
-using ledger = std::vector<ledger_entry>;
+using fact = audit_entry::kind;
 
 /// `90 consumed, 4 expired`
-std::string balance_of(const ledger& entries) {
+std::string balance_of(const std::vector<ledger_entry>& entries) {
   constexpr std::array names{"consumed",    "waiting", "dead-lettered",      "recalled",
                              "rolled back", "expired", "destroyed by a step"};
   std::string text;
@@ -28,75 +30,209 @@ std::string balance_of(const ledger& entries) {
   return text;
 }
 
-verdict all_are_accounted_for(const ledger& entries, const story& of) {
-  finding lost;
-  lost.examine(std::ssize(entries));
-  for (const auto& one : entries)
-    if (!lost.excuses(of, one.excused_by) && one.result == disposition::lost)
-      lost.add(one.acknowledged->at, one.member().group, [&] {
-        return "message " + one.sent->message + ", acknowledged at "
-               + moment_text(one.acknowledged->at) + ", is lost for " + one.member().group + ": "
-               + one.why_lost;
-      });
-  return lost.as("every acknowledged message is accounted for", balance_of(entries));
+/// When any group first got it; negative: never.
+story_time first_delivery(const evidence& seen, const message_fate& message) {
+  story_time first{-1};
+  for (const auto& group : seen.audiences)
+    if (const auto at =
+          group.deliveries[static_cast<std::size_t>(&message - seen.messages.data())].begun_at;
+        at.count() >= 0 && (first.count() < 0 || at < first))
+      first = at;
+  return first;
+}
+
+bool is_uncommitted(const evidence& seen, const message_fate& message) {
+  return message.has_transaction
+         && (seen.role_of(message).is_undecided
+             || end_of(number_of(message.name)) != transaction_state::commit);
+}
+
+/// When the message was first seen to be missing. `begins`: the first offsets of the audit.
+std::optional<story_time> missing_since(const evidence& seen, const message_fate& message,
+                                        const std::vector<const audit_entry*>& begins) {
+  if (message.waits()) {
+    const bool is_withheld = is_uncommitted(seen, message)
+                             || (message.has_transaction && !message.is_confirmed())
+                             || message.first(fact::recalled) || message.first(fact::recall_unknown)
+                             || message.first(fact::parked);
+    if (is_withheld || !seen.run.end.is_quiet || message.copies > 0
+        || first_delivery(seen, message).count() >= 0)
+      return std::nullopt;
+  } else if (message.queue != unknown) {
+    const auto& queue = seen.queue(message.queue);
+    for (const auto* one : begins)
+      if (one->at >= message.told_at && one->place.offset > message.offset
+          && one->place.queue == queue.number && one->place.broker == queue.broker
+          && one->place.topic == queue.topic)
+        return one->at;
+  }
+  if (message.is_at_place || (message.offset < 0 && message.copies > 0)) return std::nullopt;
+  return seen.run.healed;
+}
+
+std::int32_t most_queues(const story& of, const std::string& topic) {
+  const auto first = std::ranges::find(of.topics, topic, &topic_role::name);
+  auto most = first == of.topics.end() ? 0 : first->queues;
+  for (const auto& one : of.steps)
+    if (one.topic == topic) most = std::max(most, one.queues);
+  return most;
+}
+
+std::optional<allowance> reason_to_be_missing(const evidence& seen,
+                                              const retention_rules& retention,
+                                              const message_fate& message, story_time at) {
+  const auto& topic = seen.role_of(message).topic;
+  const auto* queue = message.queue == unknown ? nullptr : &seen.queue(message.queue);
+  const bool has_left_queue = queue == nullptr || message.offset < queue->begin
+                              || at < seen.run.healed || message.first(fact::removed);
+  const auto expiry = has_left_queue ? retention.expiry(topic, message.sent_at, at) : std::nullopt;
+  if (expiry == allowance::retention) return expiry;
+  // Whether the groups have read that queue first is in their entries.
+  if (queue == nullptr
+        ? is_removed_queue(seen, topic, most_queues(seen.of, topic) - 1)
+        : (!queue->is_there || has_left_queue) && is_removed_queue(seen, topic, queue->number))
+    return allowance::removed_queue;
+  const auto why = reason_to_be_gone(seen, message);
+  return why ? why : expiry;
+}
+
+std::string lost_text(const evidence& seen, const message_fate& message) {
+  auto text =
+    "message " + std::string{message.name} + " was acknowledged at " + moment_text(message.told_at);
+  if (message.queue == unknown) return text + " and is in no queue";
+  const auto& queue = seen.queue(message.queue);
+  text += " and is not at " + place_text(queue, message.offset);
+  if (const auto other = queue.at(message.offset); other >= 0)
+    text += ": message " + std::string{seen.message(other).name} + " is there";
+  else if (other == queue_fate::unreadable && seen.run.outputs.empty())
+    text += ": the record there is unreadable";
+  return text;
 }
 
 /// Why a confirmed recall may have had no effect.
-std::optional<allowance> reason_to_survive(const ledger_entry& entry, const audit_entry& recall,
-                                           const story& of) {
-  if (entry.first(audit_entry::kind::stored_twice) != nullptr
-      || entry.first(audit_entry::kind::resent_truncated) != nullptr
-      || restores_moved_timers(of, recall.at))
+std::optional<allowance> reason_to_survive(const evidence& seen, const message_fate& message,
+                                           const audit_entry& recall, story_time delivered) {
+  if (message.first(fact::stored_twice) || message.first(fact::resent_truncated)
+      || restores_moved_timers(seen.of, recall.at))
     return allowance::recalled_duplicate;
-  if (entry.first(audit_entry::kind::recall_lost) != nullptr) return allowance::lost_recall;
-  // The recall may have gone to the old site, after the last record that was copied.
-  if (has_step(of, {deed::force_site})) return allowance::forced_site;
-  return std::nullopt;
+  if (message.first(fact::recall_lost)) return allowance::lost_recall;
+  return seen.replicas.left_behind(recall.at, delivered);
 }
 
-verdict nothing_withdrawn_is_delivered(const ledger& entries, const story& of) {
-  finding wrong;
+} // namespace
+
+verdict nothing_acknowledged_is_lost(const evidence& seen) {
+  finding lost;
+  const retention_rules retention{seen.of, seen.run};
+  std::vector<const audit_entry*> begins;
+  for (const auto& one : seen.run.end.audit)
+    if (one.what == fact::first_offset) begins.push_back(&one);
+  const bool has_read_all =
+    seen.run.end.is_quiet
+    || std::ranges::all_of(broker_names(seen.of), [&](const std::string& broker) {
+         return std::ranges::count(seen.run.end.topics, broker, &broker_topics::who) > 0;
+       });
+  std::int64_t acknowledged = 0;
+  std::map<allowance, std::int64_t> excused;
+  for (const auto& message : seen.messages) {
+    const auto& sender = seen.role_of(message);
+    const auto broker = seen.broker_of(message);
+    if (message.outcome != send_outcome::acknowledged || sender.asks.count() > 0
+        || is_compacted(seen.of, sender.topic)
+        || (!has_read_all
+            && std::ranges::count(seen.run.end.topics, broker, &broker_topics::who) == 0))
+      continue;
+    ++acknowledged;
+    const auto since = missing_since(seen, message, begins);
+    if (!since) continue;
+    const auto why = reason_to_be_missing(seen, retention, message, *since);
+    if (message.is_confirmed()) lost.misses(message.name, why);
+    if (why && lost.excuses(seen.of, why))
+      ++excused[*why];
+    else
+      lost.add(message.told_at, broker, [&] { return lost_text(seen, message); });
+  }
+  lost.examine(acknowledged);
+  auto counts = grouped(acknowledged) + " acknowledged";
+  for (const auto& [why, count] : excused)
+    counts.append(", ")
+      .append(grouped(count))
+      .append(why == allowance::retention          ? " expired"
+              : why == allowance::unconfirmed_send ? " without SEND_OK are gone"
+                                                   : " deleted by an operator");
+  const auto result = lost.as("nothing acknowledged is lost", counts);
+  return has_read_all || !result.is_kept || result.permits_loss()
+           ? result
+           : unchecked(result, "a master could not be read");
+}
+
+verdict all_that_is_stored_is_consumed(const evidence& seen) {
+  const auto entries = make_ledger(seen);
+  finding lost;
+  lost.examine(std::ssize(entries));
   for (const auto& one : entries) {
-    const auto* begun = one.first(happening::begun);
-    const auto* recall = one.first(audit_entry::kind::recalled);
-    wrong.examine(recall != nullptr || one.sender().transactions ? 1 : 0);
-    if (begun == nullptr) continue;
-    const bool is_recalled =
-      recall != nullptr && !wrong.excuses(of, reason_to_survive(one, *recall, of));
-    const auto* what = one.result == disposition::rolled_back ? "rolled back"
-                       : one.sender().is_undecided            ? "never committed"
-                       : is_recalled                          ? "recalled"
-                                                              : nullptr;
-    if (what != nullptr)
-      wrong.add(begun->at, begun->who, [&] {
-        return "message " + begun->message + " was " + what + ", but delivered at "
-               + moment_text(begun->at);
+    const auto who = one.group.member.empty() ? one.group.group : one.group.member;
+    const bool is_lost = !lost.excuses(seen.of, one.excused_by) && one.result == disposition::lost;
+    if ((is_lost || one.excused_by) && one.message.has_send_ok())
+      lost.misses(one.message.name, one.excused_by);
+    if (is_lost)
+      lost.add(one.sent->at, who, [&] {
+        return std::string{who} + " never consumed message " + one.sent->message + ", sent at "
+               + moment_text(one.sent->at) + ": " + one.why_lost;
       });
+  }
+  const auto result = lost.as("all that is stored is consumed", balance_of(entries));
+  const bool is_open =
+    !seen.run.end.is_quiet
+    && std::ranges::count(entries, disposition::waiting, &ledger_entry::result) > 0;
+  return is_open ? unchecked(result, balance_of(entries) + ", and the cluster is not idle")
+                 : result;
+}
+
+verdict nothing_withdrawn_is_delivered(const evidence& seen) {
+  finding wrong;
+  for (const auto& message : seen.messages) {
+    const auto* recall = message.first(fact::recalled);
+    if (recall == nullptr && !message.has_transaction) continue;
+    wrong.examine();
+    const auto first = first_delivery(seen, message);
+    const auto at = first.count() < 0 ? seen.run.healed : first;
+    if ((first.count() < 0 && message.copies == 0)
+        || (recall == nullptr
+              ? !is_uncommitted(seen, message)
+              : wrong.excuses(seen.of, reason_to_survive(seen, message, *recall, at))))
+      continue;
+    wrong.add(at, message.waits_at, [&] {
+      return "message " + std::string{message.name}
+             + (recall == nullptr ? " was not committed" : " was recalled") + ", but delivered by "
+             + moment_text(at);
+    });
   }
   return wrong.as("no recalled or uncommitted message is delivered");
 }
 
-verdict nothing_is_early(const ledger& entries, const story& of, const chronicle& run) {
+verdict delayed_messages_come_in_time(const evidence& seen) {
   constexpr std::chrono::milliseconds rounding{1};
   finding early;
-  const calendar time{run};
-  for (const auto& one : entries) {
-    const auto* begun = one.first(happening::begun);
-    if (begun == nullptr) continue;
-    early.examine(shortest_delay(of, one.sender()) > story_time{0} ? 1 : 0);
+  const calendar time{seen.run};
+  for (const auto& message : seen.messages) {
+    const auto at = first_delivery(seen, message);
+    if (at.count() < 0 || (message.delay.count() == 0 && !message.has_delay_level)) continue;
+    early.examine();
     const auto by =
-      shortest_delay(of, one.sender()) - rounding - time.between(one.sent->at, begun->at);
+      shortest_delay(seen.of, seen.role_of(message)) - rounding - time.between(message.sent_at, at);
     if (by >= story_time{0}
-        && !(by < clock_skew(of, begun->at) && early.excuses(of, allowance::early_timer)))
-      early.add(begun->at, begun->who, [&] {
-        return "message " + begun->message + ", sent at " + moment_text(one.sent->at)
-               + ", was delivered too early, at " + moment_text(begun->at);
+        && !(by < clock_skew(seen.of, at) && early.excuses(seen.of, allowance::early_timer)))
+      early.add(at, message.waits_at, [&] {
+        return "message " + std::string{message.name} + ", sent at " + moment_text(message.sent_at)
+               + ", was delivered too early, at " + moment_text(at);
       });
   }
-  return early.as("no delayed message is early");
+  return early.as("delayed messages come in time");
 }
 
-verdict truncated_records_are_set_aside(const chronicle& run) {
+verdict truncated_records_are_set_aside(const evidence& seen) {
+  const auto& run = seen.run;
   finding gone;
   // Only a new master makes a replica truncate its log.
   gone.examine(std::ranges::count_if(run.events, [](const event& one) {
@@ -109,14 +245,6 @@ verdict truncated_records_are_set_aside(const chronicle& run) {
                + " and kept no copy";
       });
   return gone.as("truncated records are set aside");
-}
-
-} // namespace
-
-std::vector<verdict> judge_ledger(const story& of, const chronicle& run) {
-  const auto entries = make_ledger(of, run);
-  return {all_are_accounted_for(entries, of), nothing_withdrawn_is_delivered(entries, of),
-          nothing_is_early(entries, of, run), truncated_records_are_set_aside(run)};
 }
 
 } // namespace cafmq::scenario

@@ -54,15 +54,11 @@ private:
   story_time longest_{0};
 };
 
-bool has_send_ok(const message_fate& message) {
-  return message.outcome == send_outcome::acknowledged && message.is_confirmed();
-}
-
 verdict sends_go_on(const evidence& seen) {
   wait_check waits{seen};
   std::vector<std::vector<story_time>> confirmed(seen.of.clients.size());
   for (const auto& one : seen.messages)
-    if (has_send_ok(one)) confirmed[static_cast<std::size_t>(one.sender)].push_back(one.told_at);
+    if (one.has_send_ok()) confirmed[static_cast<std::size_t>(one.sender)].push_back(one.told_at);
   for (auto& times : confirmed)
     std::ranges::sort(times);
   for (const auto& one : seen.messages) {
@@ -101,8 +97,9 @@ void check_group(const evidence& seen, const audience& group, wait_check& waits)
   };
   std::vector<owed_message> owed;
   for (std::size_t i = 0; i < seen.messages.size(); ++i)
-    if (const auto& one = seen.messages[i];
-        has_send_ok(one) && seen.role_of(one).topic == group.topic && one.sent_at >= joining_time) {
+    if (const auto& one = seen.messages[i]; one.has_send_ok()
+                                            && seen.role_of(one).topic == group.topic
+                                            && one.sent_at >= joining_time) {
       const auto begun = group.deliveries[i].begun_at;
       owed.push_back({one.told_at + one.delay, begun < 0s ? never : begun, one.name});
     }

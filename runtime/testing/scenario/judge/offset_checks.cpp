@@ -55,14 +55,19 @@ bool may_go_back_on_all(const audit_entry& commit, const event& again, const sto
     if (one.at > again.at) return false;
     if (one.what == deed::replay) return std::ranges::count(one.who, commit.who) > 0;
     if (one.what == deed::delete_topic) return one.topic == commit.place.topic;
-    const bool is_by_operator = one.what == deed::force_master || one.what >= deed::delete_file;
-    return one.at >= commit.at && (is_by_operator || (loses_metadata(one.what) && !of.is_strict));
+    const bool is_by_operator =
+      one.what == deed::force_master || destroys(one.what, step_destroys::file);
+    return one.at >= commit.at
+           && (is_by_operator
+               || (loses_metadata(one.what) && changes_store(one.what) && !of.is_strict));
   });
 }
 
 } // namespace
 
-verdict offsets_do_not_go_back(const story& of, const chronicle& run) {
+verdict offsets_do_not_go_back(const evidence& seen) {
+  const auto& of = seen.of;
+  const auto& run = seen.run;
   finding repeated;
   for (const auto& commit : run.end.audit) {
     const bool is_replicated = commit.what == audit_entry::kind::replicated;

@@ -200,6 +200,7 @@ private:
     const auto life = role == seen_.of.brokers.end()
                         ? 60s
                         : milliseconds_in(role->settings, "rebalanceLockMaxLiveTime", 60s);
+    if (const auto why = seen_.replicas.both_served(here.begun_at, event.at)) return why;
     // Who has not heard of its broker's end works on until it would have renewed its lock.
     const auto ended = ended_at_.find(broker);
     if (ended != ended_at_.end() && ended->second + life >= here.begun_at

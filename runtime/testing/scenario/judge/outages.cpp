@@ -1,20 +1,20 @@
 #include "runtime/testing/scenario/judge/outages.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "runtime/testing/scenario/step_table.hpp"
+
 namespace cafmq::scenario {
 
-namespace {
-
-/// `heal` names the same two ends as the fault, in either order, or nobody for all.
-bool mends(const step& heal, const step& fault) {
-  return heal.who.empty() || heal.who == fault.who
-         || std::ranges::is_permutation(heal.who, fault.who);
+bool is_program(const story& of, const std::string& process) {
+  return !process.empty() && std::ranges::count(of.clients, process, &client_role::name) == 0
+         && broker_name_of(of, process).empty() && std::ranges::count(of.name_servers, process) == 0
+         && std::ranges::count(controllers_of(of), process) == 0 && process != first_site
+         && process != standby_site && !is_in_standby_site(of, process);
 }
-
-} // namespace
 
 std::vector<outage> outages_of(const story& of, const chronicle& run) {
   std::vector<outage> result;
@@ -25,8 +25,8 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
     return has_one ? &of.steps[static_cast<std::size_t>(what.step)] : nullptr;
   };
   // Until the first event behind the fault that ends it.
-  const auto end_of = [&](auto fault, const auto& ends) {
-    const auto found = std::find_if(std::next(fault), events.end(), ends);
+  const auto end_of = [&](auto fault, const auto& is_end) {
+    const auto found = std::find_if(std::next(fault), events.end(), is_end);
     return found == events.end() ? std::max(run.ended, fault->at) : found->at;
   };
   for (auto what = events.begin(); what != events.end(); ++what) {
@@ -38,16 +38,22 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
                                }),
                         true});
     const auto* fault = step_of(*what);
-    if (!fault
-        || (fault->what != deed::cut && fault->what != deed::lose && fault->what != deed::delay))
+    if (!fault || !disturbs(fault->what, step_disturbs::link)
+        || std::ranges::any_of(fault->who, [&](const auto& end) { return is_program(of, end); }))
       continue;
     const auto to = end_of(what, [&](const event& later) {
       const auto* heal = step_of(later);
-      return heal && heal->what == deed::heal && mends(*heal, *fault);
+      return heal && ends(*heal, *fault);
     });
     if (fault->who.empty()) result.push_back({{}, what->at, to, false, fault->by});
-    for (const auto& process : fault->who)
-      result.push_back({process, what->at, to, false, fault->by});
+    const bool is_to_client = std::ranges::any_of(of.clients, [&](const client_role& one) {
+      return std::ranges::count(fault->who, one.name) > 0;
+    });
+    for (const auto& end : fault->who)
+      for (const auto& process : end == first_site || end == standby_site
+                                   ? nodes_of_site(of, end == standby_site)
+                                   : std::vector{end})
+        result.push_back({process, what->at, to, false, fault->by, is_to_client});
   }
   return result;
 }
@@ -67,22 +73,28 @@ std::vector<outage> stalls_of(const story& of, const chronicle& run) {
   return stalls;
 }
 
+std::vector<outage> absences_of(const story& of, const chronicle& run) {
+  auto away = outages_of(of, run);
+  std::map<std::string, story_time> ended;
+  for (const auto& what : run.events) {
+    if (what.what > happening::lost_power) continue;
+    if (what.what != happening::started)
+      ended.emplace(what.who, what.at);
+    else if (const auto since = ended.extract(what.who))
+      away.push_back({what.who, since.mapped(), what.at});
+  }
+  for (const auto& [process, since] : ended)
+    away.push_back({process, since, std::max(since, run.ended)});
+  std::ranges::stable_sort(away, {}, &outage::from);
+  return away;
+}
+
 bool was_away(std::string_view process, story_time for_so_long, const story& of,
               const chronicle& run) {
-  auto away = outages_of(of, run);
+  auto away = absences_of(of, run);
   std::erase_if(away,
                 [&](const outage& one) { return !one.process.empty() && one.process != process; });
-  std::optional<story_time> ended;
-  for (const auto& what : run.events) {
-    if (what.who != process || what.what > happening::lost_power) continue;
-    if (what.what != happening::started)
-      ended = ended.value_or(what.at);
-    else if (ended)
-      away.push_back({process, *std::exchange(ended, std::nullopt), what.at});
-  }
-  if (ended) away.push_back({process, *ended, run.ended});
-  std::ranges::sort(away, {}, &outage::from);
-  outage longest{process, {}, {}};
+  outage longest{};
   return std::ranges::any_of(away, [&](const outage& one) {
     if (one.from > longest.to) longest = one;
     longest.to = std::max(longest.to, one.to);

@@ -28,7 +28,7 @@ story_time pop_saved_by(const event& pop, const story& of, const chronicle& run)
 /// Whether the step takes saved pops from the stores of the broker name.
 bool takes_saved_pops(const step& one) {
   const bool hits_metadata = one.file == "*" || one.file.starts_with("config");
-  return one.what >= deed::delete_file ? hits_metadata : loses_metadata(one.what);
+  return destroys(one.what, step_destroys::file) ? hits_metadata : loses_metadata(one.what);
 }
 
 } // namespace

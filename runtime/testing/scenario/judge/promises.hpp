@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
-#include "runtime/testing/scenario/judge/judgement.hpp"
+#include "runtime/testing/scenario/judge/ledger.hpp"
 
 namespace cafmq::scenario {
 
@@ -10,16 +10,8 @@ namespace cafmq::scenario {
 
 // -- messages, message_promises.cpp ---------------------------------------------------------------
 
-/// D1 to D3: each acknowledged message is where its receipt says, as far as the faults allow it.
-verdict nothing_acknowledged_is_lost(const evidence& seen);
-/// C1: what is stored reaches each group that subscribes to its topic.
-verdict all_that_is_stored_is_consumed(const evidence& seen);
 /// D12: a refused message is not in the log, nor is one that nobody sent.
 verdict only_what_was_accepted_is_stored(const evidence& seen);
-/// T1, T2: delayed messages come, and not before their time.
-verdict delayed_messages_come_in_time(const evidence& seen);
-/// X1, X2, X6: committed messages come, and those that are rolled back never.
-verdict transactions_end_as_decided(const evidence& seen);
 /// C10: a group with a filter gets no other messages.
 verdict filters_pass_what_they_should(const evidence& seen);
 /// M11: an operator moves a group, and its members' commits do not undo it.
@@ -53,7 +45,7 @@ verdict all_nodes_know_the_same_topics(const evidence& seen);
 
 /// A group does not get a message again that was behind its offset when a fixed master stopped, or
 /// on all replicas of one with controllers.
-verdict offsets_do_not_go_back(const story& of, const chronicle& run);
+verdict offsets_do_not_go_back(const evidence& seen);
 
 // -- members that consume in order, orderly_promises.cpp ------------------------------------------
 
@@ -65,7 +57,7 @@ verdict no_queue_has_two_owners(const evidence& seen);
 // -- message groups and pops, fifo_checks.cpp -----------------------------------------------------
 
 /// A FIFO consumer gets no message before its group has consumed all that were confirmed earlier in
-/// that message group, on whichever queue. No allowance applies.
+/// that message group, on whichever queue. A forced move can leave an earlier one behind.
 verdict message_groups_keep_their_order(const evidence& seen);
 /// A receive that begins after an acknowledgement was confirmed does not get that message.
 verdict acknowledged_pops_are_final(const evidence& seen);

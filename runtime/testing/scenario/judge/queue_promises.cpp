@@ -2,10 +2,10 @@
 #include <map>
 #include <set>
 
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/judgement.hpp"
-#include "runtime/testing/scenario/judge/loss_rules.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
@@ -32,17 +32,28 @@ bool may_go_with_its_master(const evidence& seen, const queue_fate& queue, story
 }
 
 /// Whether an offset that stood for `before` may stand for `after`: its queue has lost its end
-/// since the first of them was sent.
-bool may_stand_for_another(const evidence& seen, const loss_rules& rules, const seen_event& event,
-                           const message_fate& before, const message_fate& after) {
+/// since the first of them was sent. The offset was first seen at `earlier`.
+bool may_stand_for_another(const evidence& seen, const seen_event& event,
+                           const message_fate& before, const message_fate& after,
+                           story_time earlier) {
   const auto& queue = seen.queue(event.queue);
+  if (seen.replicas.left_behind(earlier, event.at)) return true;
+  const auto begins_another_log = [&](const audit_entry& one) {
+    return one.what == audit_entry::kind::unrelated_log && one.at >= earlier && one.at <= event.at
+           && broker_name_of(seen.of, one.who) == queue.broker;
+  };
+  if (!seen.of.is_strict && std::ranges::any_of(seen.run.end.audit, begins_another_log))
+    return true;
   if (seen.has_slaves(queue.broker)) {
+    // No step destroys an expired message, but a restore gives its offset away.
     const auto is_known = [&](const message_fate& one) {
       return one.outcome == send_outcome::acknowledged && one.member != unknown
-             && one.queue == event.queue && one.offset == event.offset;
+             && one.queue == event.queue && one.offset == event.offset
+             && one.first(audit_entry::kind::removed) == nullptr;
     };
     for (const auto* one : {&before, &after})
-      if (const auto why = is_known(*one) ? rules.reason_to_be_gone(*one, event.at) : std::nullopt;
+      if (const auto why =
+            is_known(*one) ? reason_to_be_gone(seen, *one, {}, event.at) : std::nullopt;
           why && applies(*why, seen.of))
         return true;
     // A member that hung may show the older one last, as a former master had it.
@@ -75,8 +86,7 @@ bool may_move_key(const evidence& seen, const message_fate& message) {
   };
   return std::ranges::any_of(seen.of.steps, changes_queues)
          || (has_several
-             && disturbances{seen.of, seen.run}.concern({seen.processes[message.sender]}, {},
-                                                        message.told_at));
+             && seen.faults.concern({seen.processes[message.sender]}, {}, message.told_at));
 }
 
 /// What nodes say of a topic: its queues on each broker.
@@ -145,7 +155,7 @@ verdict offsets_have_no_gaps(const evidence& seen) {
   finding gaps;
   const auto healed = seen.run.healed;
   for (const auto& queue : seen.queues) {
-    if (!queue.is_there) continue;
+    if (!queue.is_there || is_compacted(seen.of, queue.topic)) continue;
     gaps.examine(std::ssize(queue.held));
     if (queue.end < queue.begin)
       gaps.add(healed, queue.broker, [&] {
@@ -173,9 +183,10 @@ verdict offsets_have_no_gaps(const evidence& seen) {
 
 verdict each_offset_is_one_message(const evidence& seen) {
   finding changed;
-  const loss_rules rules{seen};
+
   std::vector<sightings> seen_at(seen.queues.size());
-  const auto offsets_max = 1'000 + 4 * static_cast<std::int64_t>(seen.messages.size());
+  std::map<std::pair<std::int32_t, std::int64_t>, story_time> first_seen;
+  const auto offsets_max = seen.offsets_max();
   for (const auto& event : seen.events) {
     if (event.queue == unknown || event.message == unknown || event.offset < 0) continue;
     if (event.offset > offsets_max) {
@@ -189,11 +200,13 @@ verdict each_offset_is_one_message(const evidence& seen) {
     const auto index = static_cast<std::size_t>(event.offset);
     if (places.size() <= index) places.resize(index + 1 + index / 2, unknown);
     const auto before = std::exchange(places[index], event.message);
+    const auto earlier =
+      first_seen.try_emplace({event.queue, event.offset}, event.at).first->second;
     changed.examine(before == unknown ? 0 : 1);
     if (before == unknown || before == event.message) continue;
     const auto& first = seen.message(before);
     const auto& second = seen.message(event.message);
-    if (!may_stand_for_another(seen, rules, event, first, second)
+    if (!may_stand_for_another(seen, event, first, second, earlier)
         || !changed.excuses(seen.of, allowance::reassigned_offset))
       changed.add(event.at, seen.queue(event.queue).broker, [&] {
         return place_text(seen.queue(event.queue), event.offset) + " was message "

@@ -14,7 +14,10 @@ bool belongs_to(const evidence& seen, std::size_t process, const audience& group
 
 bool has_remoting_consumer(const evidence& seen, const audience& group) {
   for (std::size_t i = 0; i < seen.of.clients.size(); ++i)
-    if (belongs_to(seen, i, group) && uses_remoting(seen.of.clients[i])) return true;
+    if (belongs_to(seen, i, group)
+        && (uses_remoting(seen.of.clients[i])
+            || (seen.of.clients[i].sdk == "remoting" && group.pops.count() == 0)))
+      return true;
   return false;
 }
 
@@ -36,9 +39,22 @@ int interruptions(const evidence& seen, const message_fate& message) {
   }));
 }
 
-bool rebalance_may_repeat(const evidence& seen, const audience& group) {
+bool rebalance_may_repeat(const evidence& seen, const audience& group, story_time from,
+                          story_time to) {
+  const auto moves_queues = [&](const seen_event& one) {
+    return one.at >= from && one.at <= to
+           && (one.what <= happening::thawed || one.what == happening::took_queue)
+           && belongs_to(seen, static_cast<std::size_t>(one.process), group);
+  };
   return !group.is_in_order && has_remoting_consumer(seen, group)
-         && std::ranges::count(seen.audience_of, &group - seen.audiences.data()) > 1;
+         && std::ranges::count(seen.audience_of, &group - seen.audiences.data()) > 1
+         && (from.count() <= 0 || std::ranges::any_of(seen.events, moves_queues));
+}
+
+bool may_reuse_offsets(const evidence& seen) {
+  return seen.replicas.forced_moves().empty()
+         || std::ranges::any_of(
+           seen.losses, [](const disk_loss& one) { return one.what != deed::change_topic; });
 }
 
 bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message) {
@@ -48,7 +64,7 @@ bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32
       own.copies == 0 && own.queue == event.queue && own.offset == event.offset;
     return went_with_queue || seen.queue(event.queue).last_at(event.offset) == message;
   };
-  return has_remoting_consumer(seen, group)
+  return has_remoting_consumer(seen, group) && may_reuse_offsets(seen)
          && std::ranges::any_of(seen.events, [&](const seen_event& event) {
               return event.what == happening::begun && event.queue != unknown
                      && event.message != message && is_at(event)

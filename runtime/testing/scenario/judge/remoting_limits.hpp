@@ -13,9 +13,13 @@ namespace cafmq::scenario {
 /// looks like a first send, so each can leave a copy.
 int interruptions(const evidence& seen, const message_fate& message);
 
-/// Whether a rebalance may redeliver messages. A concurrent consumer starts on a queue without
-/// waiting for the last commit of the previous owner.
-bool rebalance_may_repeat(const evidence& seen, const audience& group);
+/// Whether a rebalance in `from`..`to` may redeliver messages. A concurrent consumer starts on a
+/// queue without waiting for the last commit of the previous owner.
+bool rebalance_may_repeat(const evidence& seen, const audience& group, story_time from,
+                          story_time to);
+
+/// False if only a forced move can have reused offsets: skips after one are not excused.
+bool may_reuse_offsets(const evidence& seen);
 
 /// Whether `message` is stored at an offset where the group has received a different message,
 /// before a log truncation or a topic deletion. Offsets carry no epoch, so the group may be past

@@ -4,8 +4,8 @@
 #include <map>
 #include <set>
 
-#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/replica_history.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -35,36 +35,6 @@ public:
     }
   }
 
-  verdict check_retention() const {
-    std::map<message_place, std::string_view> stored;
-    for (const auto& one : run_.end.messages)
-      stored[one.place] = one.message;
-    finding lost;
-    std::int64_t kept = 0;
-    for (const auto* one : confirmed_) {
-      if (is_compacted(story_, one->place.topic) || one->place.queue < 0) continue;
-      lost.examine();
-      const auto first = std::ranges::find_if(run_.end.audit, [&](const audit_entry& entry) {
-        return entry.what == audit_entry::kind::first_offset && entry.at >= one->at
-               && entry.place.offset > one->place.offset
-               && without_offset(entry.place) == without_offset(one->place);
-      });
-      const bool was_hidden = first != run_.end.audit.end();
-      kept += stored[one->place] == one->message ? 1 : 0;
-      if (!was_hidden && (stored[one->place] == one->message || is_in_removed_queue(*one)))
-        continue;
-      const auto at = was_hidden ? first->at : run_.healed;
-      if (!lost.excuses(story_, retention_.expiry(one->place.topic, sent_.at(one->message)->at, at))
-          && !lost.excuses(story_, reason_to_be_gone(*one)))
-        lost.add(at, one->place.broker, [&] {
-          return one->message + " is no longer at offset " + std::to_string(one->place.offset)
-                 + " of queue " + std::to_string(one->place.queue);
-        });
-    }
-    return lost.as("each message is kept for its retention",
-                   std::to_string(kept) + " are readable");
-  }
-
   verdict check_compaction() const {
     std::map<queue_key, const event*> model;
     for (const auto* one : confirmed_) {
@@ -74,8 +44,13 @@ public:
     }
     finding wrong;
     wrong.examine(std::ssize(model));
-    for (const auto& replica : run_.end.compacted)
-      compare(model, replica, wrong);
+    const replica_history history{story_, run_};
+    for (const auto& replica : run_.end.compacted) {
+      const std::string master{history.master_at(broker_name_of(story_, replica.who), run_.healed)};
+      // A learner serves no reads.
+      if (is_in_standby_site(story_, replica.who) == is_in_standby_site(story_, master))
+        compare(model, replica, wrong);
+    }
     return wrong.as("each replica has the newest message of each key",
                     std::to_string(model.size()) + " keys on "
                       + std::to_string(run_.end.compacted.size()) + " replicas");
@@ -90,29 +65,6 @@ private:
   }
   std::string key_in(const std::string& message) const {
     return key_of(sent_.at(message)->who, role_of(message), number_of(message));
-  }
-
-  /// Whether a group has consumed it makes no difference.
-  std::optional<allowance> reason_to_be_gone(const event& receipt) const {
-    constexpr std::chrono::seconds deletion_time{3};
-    for (const auto& one : story_.steps)
-      if (one.what == deed::delete_topic && one.topic == receipt.place.topic
-          && one.at + deletion_time >= sent_.at(receipt.message)->at)
-        return allowance::deleted_topic;
-    for (const auto& one : run_.end.audit) {
-      if (one.message != receipt.message) continue;
-      if (one.what == audit_entry::kind::resent_truncated) return allowance::operator_resend;
-      if (one.what == audit_entry::kind::destroyed && one.who.empty())
-        if (const auto why = reason_to_miss(one, story_)) return why;
-    }
-    return std::nullopt;
-  }
-
-  bool is_in_removed_queue(const event& receipt) const {
-    return std::ranges::any_of(story_.steps, [&](const step& one) {
-      return one.what == deed::change_topic && one.topic == receipt.place.topic
-             && one.queues <= receipt.place.queue;
-    });
   }
 
   /// Another broker name had confirmed it before `newest` was sent. Copies go by store times.
@@ -193,13 +145,12 @@ verdict check_bucket(const chronicle& run) {
 
 std::vector<verdict> storage_verdicts(const story& of, const chronicle& run) {
   std::vector<verdict> verdicts;
-  if (!run.end.is_quiet) return verdicts;
-  // The general checks of a short scenario already look for each message at its offset.
-  if (is_long_running(of)) verdicts.push_back(storage_checker{of, run}.check_retention());
   if (of.is_strict && !run.end.compacted.empty() && !has_step(of, {deed::delete_topic}))
     verdicts.push_back(storage_checker{of, run}.check_compaction());
   if (run.end.tier_objects > 0 || !run.end.tier_problems.empty())
     verdicts.push_back(check_bucket(run));
+  for (auto& one : verdicts)
+    if (!run.end.is_quiet) one = unchecked(one, "the cluster is not idle");
   return verdicts;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/judge/timeout_rules.hpp"
 
 #include <algorithm>
+#include <limits>
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
@@ -11,32 +12,58 @@ using namespace std::chrono_literals;
 
 bool may_stay_undecided(const story& of, const disturbances& faults, std::string_view producer,
                         story_time sent, story_time acknowledged) {
-  story_time first_check{0};
-  for (const auto& broker : of.brokers) {
-    const auto settings = settings_of(of, broker);
-    first_check = std::max<story_time>(
-      first_check, milliseconds_in(settings, "transactionTimeOut", 6s)
-                     + milliseconds_in(settings, "transactionCheckInterval", 30s));
-  }
-  const auto loses_decision = [&](const step& one) {
-    return one.at >= sent && (loses_metadata(one.what) || one.what == deed::damage_disk);
+  const auto& client = *std::ranges::find(of.clients, producer, &client_role::name);
+  // A broker can ask a producer again after its next heartbeat.
+  const auto heartbeat = milliseconds_in(client.settings, "heartbeatBrokerInterval", 30s);
+  const auto least = [&](std::string_view key, std::int64_t usual) {
+    auto result = std::numeric_limits<std::int64_t>::max();
+    for (const auto& value : values_of(of, key))
+      result = std::min<std::int64_t>(result, value.empty() ? usual : std::stoll(value));
+    return result;
   };
-  return faults.interrupt({producer}, sent, acknowledged + first_check)
+  const auto checks = least("transactionCheckMax", 15);
+  const std::chrono::hours retention{least("fileReservedTime", 72)};
+  const auto misses_all_checks = [&](const broker_role& broker) {
+    const auto settings = settings_of(of, broker);
+    const auto interval = milliseconds_in(settings, "transactionCheckInterval", 30s);
+    story_time due = milliseconds_in(settings, "transactionTimeOut", 6s);
+    // A transaction is also parked unchecked when it is as old as the retention.
+    const auto outlives_it = [&](const step& one) {
+      return one.what == deed::skip && one.by >= retention && one.at >= sent
+             && one.at <= acknowledged + due + interval;
+    };
+    for (auto left = checks; left > 0 && std::ranges::none_of(of.steps, outlives_it);
+         --left, due += interval)
+      if (!faults.interrupt({producer}, sent + due - heartbeat, acknowledged + due + interval))
+        return false;
+    return true;
+  };
+  const auto loses_decision = [&](const step& one) {
+    return one.at >= sent && (loses_metadata(one.what) || changes_store(one.what));
+  };
+  return std::ranges::any_of(of.brokers, misses_all_checks)
          || (!of.is_strict && std::ranges::any_of(of.steps, loses_decision));
 }
 
 bool may_time_out(const story& of, const disturbances& faults, std::string_view group,
                   story_time sent) {
-  bool pops = std::ranges::any_of(of.steps, [&](const step& one) {
-    return one.what == deed::switch_mode && one.by > 0s && std::ranges::count(one.who, group) > 0;
-  });
+  auto invisible = story_time::max();
+  std::int64_t retries = 16;
+  for (const auto& one : of.steps)
+    if (one.what == deed::switch_mode && one.by > 0s && std::ranges::count(one.who, group) > 0)
+      invisible = std::min<story_time>(invisible, one.by);
   for (const auto& client : of.clients)
     if (const auto* member = std::get_if<member_role>(&client.does);
         member != nullptr && member->group == group) {
       if (outlasts_invisible_time(*member)) return true;
-      pops |= member->pops > 0s || uses_grpc(client);
+      if (member->pops > 0s || uses_grpc(client))
+        invisible = std::min<story_time>(invisible, member->pops > 0s ? member->pops : 30s);
+      if (const auto own = setting(client.settings, "maxReconsumeTimes");
+          !own.empty() && own != "-1")
+        retries = std::stoll(std::string{own});
     }
-  return pops && faults.interrupt(consumers_of(of, group), sent, story_time::max());
+  return invisible != story_time::max()
+         && faults.attempts_hit(consumers_of(of, group), sent, invisible) > retries;
 }
 
 } // namespace cafmq::scenario

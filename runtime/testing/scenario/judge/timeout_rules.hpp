@@ -8,12 +8,12 @@ namespace cafmq::scenario {
 
 /// Whether the transaction of a message that `producer` sent at `sent`, with its receipt at
 /// `acknowledged`, may have stayed without a decision: something interrupted the producer or the
-/// cluster before the first check was answered, or a store lost the decision later.
+/// cluster at each of its checks, or a store lost the decision later.
 bool may_stay_undecided(const story& of, const disturbances& faults, std::string_view producer,
                         story_time sent, story_time acknowledged);
 
 /// Whether pops of a message that was sent at `sent` may have timed out for `group`: its listeners
-/// are too slow for the invisible time, or something interrupted them or the cluster since.
+/// are too slow for the invisible time, or faults since then can have hit all of its deliveries.
 bool may_time_out(const story& of, const disturbances& faults, std::string_view group,
                   story_time sent);
 

@@ -5,6 +5,7 @@
 
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/report/report_parts.hpp"
+#include "runtime/testing/scenario/report/result_text.hpp"
 #include "runtime/testing/scenario/report/run_lanes.hpp"
 #include "runtime/testing/scenario/report/run_moments.hpp"
 
@@ -13,23 +14,6 @@ namespace cafmq::scenario {
 namespace {
 
 using nlohmann::ordered_json;
-
-/// Text from outside, for an element or a quoted attribute.
-std::string html_text(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text)
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&#39;"; break;
-      case '\0': break;
-      default: out += c;
-    }
-  return out;
-}
 
 /// JSON that can stand in a script element: neither `</script>` nor `<!--` begins in it.
 std::string script_json(const ordered_json& json) {
@@ -73,7 +57,8 @@ std::string link_to(story_time at, const std::string& who) {
 // --- the story in numbers, for the script
 
 std::string_view name_of(run_lanes::kind kind) {
-  constexpr std::string_view names[] = {"name_server", "broker", "sender", "member", "group"};
+  constexpr std::string_view names[] = {"name_server", "broker",     "sender", "member",
+                                        "group",       "controller", "program"};
   return names[static_cast<std::size_t>(kind)];
 }
 
@@ -102,6 +87,8 @@ ordered_json lane_json(const run_lanes::lane& lane) {
   ordered_json json{{"name", lane.name}, {"kind", name_of(lane.is)}, {"about", lane.about}};
   for (const auto& [at, now] : lane.lives)
     json["lives"].push_back({at.count(), name_of(now)});
+  for (const auto& [begin, end] : lane.master)
+    json["master"].push_back({begin.count(), end.count()});
   if (!lane.sent.empty()) json["sent"] = packed(lane.sent);
   if (!lane.acknowledged.empty()) json["acknowledged"] = packed(lane.acknowledged);
   if (!lane.consumed.empty()) json["consumed"] = packed(lane.consumed);
@@ -115,6 +102,10 @@ ordered_json run_numbers(const run_lanes& run) {
     json["time"].push_back({part.begin.count(), part.width.count(), part.count});
   for (const auto& lane : run.lanes)
     json["lanes"].push_back(lane_json(lane));
+  json["elections"] = ordered_json::array();
+  for (const auto& one : run.elections)
+    json["elections"].push_back(
+      {{"of", one.of}, {"what", one.what}, {"begin", one.begin.count()}, {"end", one.end.count()}});
   json["faults"] = ordered_json::array();
   for (const auto& fault : run.faults)
     json["faults"].push_back({{"of", fault.of},
@@ -131,15 +122,12 @@ struct outcome {
   std::string words;
 };
 
-outcome outcome_of(const played_story& run) {
-  const auto all = run.verdicts.size();
-  const auto broken = static_cast<std::size_t>(std::count_if(
-    run.verdicts.begin(), run.verdicts.end(), [](const verdict& x) { return !x.is_kept; }));
-  const std::string promises = all == 1 ? " check" : " checks";
-  if (all == 0) return {"unjudged", "Stopped early: nothing was checked"};
-  if (broken == 0)
-    return {"kept", (all == 1 ? "The" : "All " + std::to_string(all)) + promises + " passed"};
-  return {"broken", std::to_string(broken) + " of " + std::to_string(all) + promises + " failed"};
+outcome outcome_of(const played_story& run, const std::vector<failed_step>& steps) {
+  if (run.verdicts.empty()) return {"unjudged", "Stopped early: nothing was checked"};
+  auto words = outcome_text(run.verdicts, steps);
+  if (words.starts_with("all")) words.front() = 'A';
+  const bool warns = !steps.empty() || std::ranges::any_of(run.verdicts, &verdict::permits_loss);
+  return {!run.kept_all() ? "broken" : warns ? "warning" : "kept", words};
 }
 
 /// The story's first sentence, and the others in smaller letters.
@@ -154,18 +142,22 @@ std::string figure(const std::string& name, const std::string& value) {
   return "<div><dt>" + name + "</dt><dd>" + value + "</dd></div>\n";
 }
 
-std::string figures(const run_lanes& run) {
+std::string figures(const run_lanes& run, const run_summary& summary) {
   const auto& sum = run.sum;
   const auto groups = std::count_if(run.lanes.begin(), run.lanes.end(),
                                     [](const auto& x) { return x.is == run_lanes::kind::group; });
   std::string out = "<dl class=\"figures\">\n";
+  out += figure("lost", with_commas(summary.lost));
+  out += figure("repeated", with_commas(summary.repeated));
+  out += figure("reordered", with_commas(summary.reordered));
+  out += figure("failed sends", with_commas(summary.failed_sends));
+  out += figure("longest pause", length_text(summary.longest_pause));
   out += figure("messages sent", with_commas(sum.sent));
   out += figure("acknowledged", with_commas(sum.acknowledged));
   if (sum.refused > 0) out += figure("refused", with_commas(sum.refused));
   if (sum.in_doubt > 0) out += figure("in doubt", with_commas(sum.in_doubt));
   out += figure(groups == 1 ? "consumed" : "consumed by " + std::to_string(groups) + " groups",
                 with_commas(sum.consumed));
-  out += figure("longest pause in acknowledgements", length_text(sum.pause_max));
   out += figure("most messages waiting", with_commas(sum.lag_max));
   return out + "</dl>\n";
 }
@@ -178,14 +170,18 @@ std::string origin_line(const run_lanes& run, const chronicle& told, const run_o
     + " · ran for " + length_text(run.ended);
   if (told.healed > told.ended)
     out += ", recovered and idle " + length_text(told.healed - told.ended) + " later";
+  if (!origin.range.empty()) out += " · " + html_text(origin.range);
   if (told.trace != 0) out += " · history " + std::to_string(told.trace);
   return out + "</p>\n";
 }
 
 std::string verdict_item(const verdict& of) {
-  std::string out = of.is_kept ? "<li>" : "<li class=\"broken\">";
-  out += "<b>" + html_text(of.promise) + "</b>";
-  if (of.is_kept)
+  std::string out = !of.is_kept         ? "<li class=\"broken\">"
+                    : of.permits_loss() ? "<li class=\"warning\">"
+                    : of.is_checked     ? "<li>"
+                                        : "<li class=\"unjudged\">";
+  out += "<b>" + html_text(verdict_title(of)) + "</b>";
+  if (of.is_kept && !of.permits_loss())
     return out + (of.detail.empty() ? "" : "<span>: " + html_text(of.detail) + "</span>")
            + "</li>\n";
   if (!of.detail.empty()) out += "<p>" + html_text(of.detail) + "</p>";
@@ -195,11 +191,14 @@ std::string verdict_item(const verdict& of) {
   return out + "</li>\n";
 }
 
-std::string verdict_list(std::vector<verdict> verdicts) {
+std::string verdict_list(std::vector<verdict> verdicts, const std::vector<failed_step>& steps) {
   if (verdicts.empty()) return {};
   std::stable_partition(verdicts.begin(), verdicts.end(),
-                        [](const verdict& x) { return !x.is_kept; });
+                        [](const verdict& x) { return !x.is_kept || x.permits_loss(); });
   std::string out = "<ul class=\"verdicts\" aria-label=\"Checks\">\n";
+  for (const auto& one : steps)
+    out += "<li class=\"warning\"><b>" + failed_step_text(one) + "</b><p>" + html_text(one.text)
+           + "</p></li>\n";
   for (const auto& verdict : verdicts)
     out += verdict_item(verdict);
   return out + "</ul>\n";
@@ -258,7 +257,8 @@ std::string account(const run_moments& told) {
 
 std::string report_page(const story& what, const played_story& run, const run_origin& origin) {
   const auto lanes = lanes_of(what, run.run);
-  const auto [outcome_name, outcome_words] = outcome_of(run);
+  const auto steps = failed_steps(what, run.run);
+  const auto [outcome_name, outcome_words] = outcome_of(run, steps);
   const auto& says = what.says.empty() ? origin.file : what.says;
   std::string page = R"html(<!doctype html>
 <html lang="en">
@@ -270,16 +270,21 @@ std::string report_page(const story& what, const played_story& run, const run_or
   page += "<title>" + outcome_words + ": " + html_text(says) + "</title>\n<style>";
   page += report_style;
   page += "</style>\n</head>\n<body>\n<header>\n<p class=\"outcome " + std::string{outcome_name}
-          + "\">" + outcome_words + "</p>\n" + headline(says) + figures(lanes);
+          + "\">" + outcome_words + "</p>\n" + headline(says)
+          + figures(lanes, summary_of(what, run.run, run.verdicts));
   if (!origin.command.empty())
     page += "<div class=\"repeat\"><code id=\"command\" tabindex=\"0\" aria-label=\"Command that "
             "repeats this run\">"
             + html_text(origin.command)
             + "</code><button type=\"button\" id=\"copy\">Copy</button></div>\n";
-  page += origin_line(lanes, run.run, origin) + "</header>\n<main>\n" + verdict_list(run.verdicts);
+  page +=
+    origin_line(lanes, run.run, origin) + "</header>\n<main>\n" + verdict_list(run.verdicts, steps);
   page += timeline_frame;
   if (!run.description.empty())
     page += "<h2>State at the stop</h2>\n<pre>" + html_text(run.description) + "</pre>\n";
+  for (const auto& one : run.run.outputs)
+    page += "<h2>Output of " + html_text(one.who) + "</h2>\n<pre tabindex=\"0\">"
+            + html_text(one.text) + "</pre>\n";
   page += account(moments_of(what, run.run))
           + "</main>\n<script type=\"application/json\" id=\"run\">"
           + script_json(run_numbers(lanes)) + "</script>\n<script type=\"module\">";

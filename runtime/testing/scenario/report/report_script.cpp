@@ -11,9 +11,9 @@ const rules = timeline.querySelector(".rules");
 const moments = [...document.querySelectorAll(".account li")].map(item => ({
   at: +item.dataset.at, until: +(item.dataset.until ?? item.dataset.at), who: item.dataset.who, kind: item.dataset.kind, label: item.dataset.label,
   words: item.querySelector("span").textContent }));
-const clients = new Set(run.lanes.filter(lane => /sender|member/.test(lane.kind)).map(lane => lane.name));
+const clients = new Set(run.lanes.filter(lane => /sender|member|program/.test(lane.kind)).map(lane => lane.name));
 const manyMembers = run.lanes.filter(lane => lane.kind === "member").length > 12;
-const heights = { axis: 24, flags: 16, fault: 20, name_server: 30, broker: 46, sender: 54, group: 46, member: manyMembers ? 24 : 42 };
+const heights = { axis: 24, flags: 16, fault: 20, election: 22, name_server: 30, controller: 30, program: 30, broker: 46, sender: 54, group: 46, member: manyMembers ? 24 : 42 };
 const view = { from: 0, to: run.end };
 let width = 1, rows = [], pinned = null, pointed = null, drawing = 0;
 
@@ -203,6 +203,11 @@ function drawLane(svg, lane, height) {
     shape(svg, "rect", { class: "healing", x: Math.max(x(run.ended), 0), y: 0, width, height });
   for (const key in lane.levels) drawLevels(svg, lane, key, height);
   drawLives(svg, lane, height);
+  for (const [begin, end] of lane.master ?? []) {
+    const left = Math.max(x(begin), 0), length = Math.min(x(end), width) - left;
+    if (length > 0) shape(svg, "rect", { class: "master", x: left, y: height - 4, width: length, height: 4 });
+    if (length > 50) shape(svg, "text", { class: "master-text halo", x: left + 6, y: height - 8 }, "master");
+  }
   drawTrouble(svg, lane);
 }
 
@@ -214,6 +219,14 @@ function drawFault(svg, faults, height) {
     if (right - left > what.length * 6.3 + 8)
       shape(svg, "text", { class: "harm halo", x: Math.max(left, 0) + 6, y: height / 2 + 4 }, what);
   }
+}
+
+function drawElections(svg, elections, height) {
+  elections.forEach(({ begin, end, what }, i) => {
+    shape(svg, "rect", { x: x(begin), y: 4, width: Math.max(x(end) - x(begin), 2), height: height - 8 });
+    if (x(elections[i + 1]?.begin ?? Infinity) - x(end) > what.length * 6.3 + 8)
+      shape(svg, "text", { class: "halo", x: x(end) + 6, y: height / 2 + 4 }, what);
+  });
 }
 
 function drawAxis(svg, height) {
@@ -289,6 +302,7 @@ const hereWords = () => seconds(here() === pinned ? pinned : rounded(here(), Mat
 function laneWords(lane, at) {
   const life = lane.lives?.findLast(([begin]) => begin <= at);
   const numbers = [];
+  if (lane.master?.some(([begin, end]) => begin <= at && at <= end)) numbers.push("master");
   if (lane.sent) numbers.push(`${count(until(lane.sent, at))} sent`);
   if (lane.acknowledged) numbers.push(`${count(until(lane.acknowledged, at))} acknowledged`);
   if (lane.consumed) numbers.push(`${count(until(lane.consumed, at))} consumed`);
@@ -464,6 +478,8 @@ for (const name of new Set(run.faults.map(({ of, what }) => `${of}\n${what}`))) 
   const faults = run.faults.filter(({ of, what }) => `${of}\n${what}` === name);
   addRow("fault", faults[0].of, (svg, height) => drawFault(svg, faults, height));
 }
+for (const name of new Set(run.elections.map(({ of }) => of)))
+  addRow("election", `elections of ${name}`, (svg, height) => drawElections(svg, run.elections.filter(({ of }) => of === name), height));
 for (const lane of run.lanes)
   addRow(lane.kind, lane.kind === "group" ? `group ${lane.name}` : lane.name,
     (svg, height) => drawLane(svg, lane, height), lane);

@@ -34,7 +34,9 @@ a { color: inherit; text-underline-offset: .2em; text-decoration-color: var(--qu
 .outcome.broken { color: var(--harm); }
 .outcome.broken::before, .verdicts .broken::before { content: "✗"; color: var(--harm); }
 .outcome.unjudged { color: var(--quiet); }
-.outcome.unjudged::before { content: "■"; color: var(--quiet); }
+.outcome.warning { color: var(--wait); }
+.outcome.warning::before, .verdicts .warning::before { content: "!"; color: var(--wait); }
+.outcome.unjudged::before, .verdicts .unjudged::before { content: "■"; color: var(--quiet); }
 
 .figures { display: flex; flex-wrap: wrap; gap: .9rem 2.6rem; margin: 1.3rem 0 1.4rem; }
 .figures div { display: flex; flex-direction: column-reverse; }
@@ -57,10 +59,11 @@ main { margin-top: 1.6rem; }
 .verdicts li::before { display: inline-block; width: 1.5rem; text-indent: 0; }
 .verdicts b { font-weight: inherit; }
 .verdicts span { color: var(--quiet); }
-.verdicts .broken { grid-column: 1 / -1; border: 1px solid var(--harm); border-left-width: 5px; border-radius: 6px;
+.verdicts :is(.broken, .warning) { grid-column: 1 / -1; border: 1px solid var(--harm); border-left-width: 5px; border-radius: 6px;
   padding: .6rem .9rem .6rem 2.4rem; margin-bottom: .35rem; }
-.verdicts .broken b { font-size: 1.02rem; font-weight: 650; }
-.verdicts .broken p { margin: .1rem 0 0; text-indent: 0; }
+.verdicts .warning { border-color: var(--wait); }
+.verdicts :is(.broken, .warning) b { font-size: 1.02rem; font-weight: 650; }
+.verdicts p { margin: .1rem 0 0; text-indent: 0; }
 
 .tools { display: flex; flex-wrap: wrap; align-items: center; gap: .5rem; margin-bottom: .4rem; }
 .tools h2 { margin-right: auto; }
@@ -102,6 +105,10 @@ svg text.frozen-text { fill: var(--ice); font-weight: 600; }
 .consumed { fill: var(--take); fill-opacity: .28; stroke: var(--take); }
 .lag { fill: var(--wait); fill-opacity: .25; stroke: var(--wait); }
 .trouble { stroke: var(--harm); stroke-width: 1.6; fill: none; }
+.master { fill: var(--send); }
+svg text.master-text { fill: var(--send); font-weight: 600; }
+.election rect { fill: var(--wait); fill-opacity: .3; stroke: var(--wait); }
+.election text { fill: var(--wait); font-weight: 600; }
 .healing { fill: var(--soft); }
 .rules { position: absolute; inset: 0 0 0 var(--names); pointer-events: none; overflow: hidden; }
 .rules i { position: absolute; top: 0; bottom: 0; left: 0; width: 0; border-left: 1px solid var(--harm); opacity: .6; }
@@ -129,7 +136,7 @@ svg text.repair { fill: var(--good); font-weight: 600; }
 .account .trouble span::before { content: "×"; color: var(--harm); font-weight: 700; line-height: .6rem; }
 .account .log span { font: 12.5px/1.6 ui-monospace, SFMono-Regular, Menlo, Consolas, "DejaVu Sans Mono", monospace; }
 .account:not(.with-log) .log, .account:not(.with-queues) .queues { display: none; }
-pre { overflow-x: auto; background: var(--soft); padding: 1rem; border-radius: 8px; font-size: 13px; }
+pre { overflow: auto; max-height: 30rem; background: var(--soft); padding: 1rem; border-radius: 8px; font-size: 13px; }
 
 @media (max-width: 48rem) {
   :root { --names: 0px; }

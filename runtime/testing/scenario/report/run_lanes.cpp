@@ -5,7 +5,9 @@
 #include <set>
 #include <unordered_map>
 
+#include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 
@@ -44,13 +46,23 @@ std::string about_member(const member_role& role) {
          + (role.broadcasting ? ", broadcast" : "") + (role.pops.count() > 0 ? ", pops" : "");
 }
 
-/// The lanes from top to bottom: name servers, brokers, senders, and each group with its members.
-std::vector<lane> empty_lanes(const story& what) {
+/// The lanes from top to bottom: nodes, programs, senders, and each group with its members.
+std::vector<lane> empty_lanes(const story& what, const chronicle& run) {
   std::vector<lane> lanes;
   for (const auto& name : what.name_servers)
     lanes.push_back({name, run_lanes::kind::name_server, "name server"});
+  for (const auto& name : controllers_of(what))
+    lanes.push_back({name, run_lanes::kind::controller, "controller"});
+  if (has_standby(what)) {
+    lanes.push_back({standby_name_server, run_lanes::kind::name_server, "name server"});
+    lanes.push_back({standby_controller, run_lanes::kind::controller, "controller"});
+  }
   for (const auto& broker : what.brokers)
     lanes.push_back({broker.name, run_lanes::kind::broker, "broker"});
+  for (const auto& one : run.events)
+    if (one.what <= happening::thawed && is_program(what, one.who)
+        && std::ranges::count(lanes, one.who, &lane::name) == 0)
+      lanes.push_back({one.who, run_lanes::kind::program, "program"});
   std::vector<std::string> groups;
   for (const auto& client : what.clients) {
     if (const auto* sender = std::get_if<sender_role>(&client.does))
@@ -107,6 +119,7 @@ struct group_lag {
 class lane_filling {
 public:
   lane_filling(const story& what, run_lanes& into) : into_{into} {
+    if (const auto names = broker_names(what); names.size() == 1) only_broker_ = names.front();
     for (std::size_t i = 0; i < into.lanes.size(); ++i) {
       auto& to = into.lanes[i];
       if (to.is != run_lanes::kind::group) by_name_[to.name] = i;
@@ -125,13 +138,11 @@ public:
       case happening::sent:
         ++sum.sent;
         count(what.who, &lane::sent, slice);
-        waits_since_.try_emplace(what.who, what.at);
         break;
       case happening::acknowledged:
         ++sum.acknowledged;
         count(what.who, &lane::acknowledged, slice);
-        count(what.place.broker, &lane::acknowledged, slice);
-        end_pause(what);
+        add_receipt(what, slice);
         for (auto& [name, group] : groups_)
           if (group.topics.count(topic_of_[what.who]) != 0) add_lag(group, what.message, 1, slice);
         break;
@@ -143,7 +154,7 @@ public:
         if (const auto group = groups_.find(group_of_[what.who]); group != groups_.end())
           add_lag(group->second, what.message, 2, slice);
         break;
-      default: add_life(what);
+      default: add_life(what); add_role(what);
     }
   }
 
@@ -179,11 +190,40 @@ private:
     ++to[slice];
   }
 
-  void end_pause(const event& what) {
-    const auto since = waits_since_.find(what.who);
-    if (since == waits_since_.end()) return;
-    into_.sum.pause_max = std::max(into_.sum.pause_max, what.at - since->second);
-    waits_since_.erase(since);
+  /// If the client does not know which replica has responded, it was the newest master.
+  void add_receipt(const event& what, std::size_t slice) {
+    auto replica = what.member;
+    const auto broker = what.place.broker.empty() ? only_broker_ : what.place.broker;
+    if (replica.empty()) replica = masters_.contains(broker) ? masters_[broker] : broker;
+    count(replica, &lane::acknowledged, slice);
+    if (what.text.empty()) last_receipts_[replica] = what.at;
+  }
+
+  void end_master(const std::string& replica, story_time at) {
+    auto& spans = into_.lanes[by_name_.at(replica)].master;
+    if (!spans.empty()) spans.back().second = std::min(spans.back().second, at);
+  }
+
+  void add_role(const event& what) {
+    if (!by_name_.contains(what.who)) return;
+    const auto at = std::max(what.at, story_time{0});
+    const auto now = life_after(what.what);
+    if (what.what == happening::follows || now == life::dead || now == life::stopped)
+      end_master(what.who, at);
+    if (what.what != happening::leads) return;
+    if (const auto former = std::exchange(masters_[what.place.broker], what.who); !former.empty()) {
+      auto [since, until] = into_.lanes[by_name_.at(former)].master.back();
+      if (until > at && former == what.who) return;
+      if (until > at) until = last_receipts_[former] > since ? last_receipts_[former] : at;
+      end_master(former, at);
+      if (at.count() > 0)
+        into_.elections.push_back({what.place.broker,
+                                   what.who + " after " + length_text(at - until),
+                                   {what.who},
+                                   until,
+                                   at});
+    }
+    into_.lanes[by_name_.at(what.who)].master.emplace_back(at, into_.end);
   }
 
   void carry(group_lag& group, std::size_t slice) {
@@ -229,7 +269,9 @@ private:
   std::set<std::string> started_; ///< and not ready yet
   std::unordered_map<std::string, std::string> topic_of_, group_of_;
   std::map<std::string, group_lag> groups_;
-  std::unordered_map<std::string, story_time> waits_since_; ///< sender: its oldest unanswered send
+  std::string only_broker_;                         ///< a gRPC receipt names none
+  std::map<std::string, std::string> masters_;      ///< by broker name
+  std::map<std::string, story_time> last_receipts_; ///< by replica
 };
 
 /// When each step was done; one that was never done has no time.
@@ -264,13 +306,10 @@ std::string lasting_words(const step& of) {
   }
 }
 
-bool is_of_links(deed what) {
-  return what == deed::cut || what == deed::delay || what == deed::lose || what == deed::heal;
-}
+bool is_of_links(deed what) { return form_of(what).of == step_object::links; }
 
 bool is_of_disks(deed what) {
-  return what == deed::fill_disk || what == deed::free_disk || what == deed::slow_disk
-         || what == deed::stall_disk;
+  return disturbs(what, step_disturbs::disk) || what == deed::free_disk;
 }
 
 std::string faulty_thing(const step& of, const std::string& disk) {
@@ -311,14 +350,25 @@ std::vector<run_lanes::lasting_fault> lasting_faults(const story& what, const ch
       begun_by.push_back(i);
     }
   }
-  return faults;
+  std::vector<run_lanes::lasting_fault> joined;
+  std::map<std::pair<std::string, story_time>, std::size_t> titled;
+  for (std::size_t f = 0; f < faults.size(); ++f) {
+    const auto& cause = what.steps[begun_by[f]];
+    const auto [known, is_new] = titled.try_emplace({cause.title, cause.at}, joined.size());
+    if (!cause.title.empty()) faults[f].of = cause.title;
+    if (is_new || cause.title.empty())
+      joined.push_back(faults[f]);
+    else
+      joined[known->second].end = std::max(joined[known->second].end, faults[f].end);
+  }
+  return joined;
 }
 
 } // namespace
 
 run_lanes lanes_of(const story& what, const chronicle& run, std::int64_t numbers_max) {
   run_lanes result;
-  result.lanes = empty_lanes(what);
+  result.lanes = empty_lanes(what, run);
   result.ended = run.ended;
   result.end = std::max({run.ended, run.healed, story_time{1}});
   if (!run.events.empty()) result.end = std::max(result.end, run.events.back().at);

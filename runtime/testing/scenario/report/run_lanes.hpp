@@ -19,7 +19,15 @@ struct run_lanes {
     story_time width{1};
     std::int64_t count = 0;
   };
-  enum class kind : std::uint8_t { name_server, broker, sender, member, group };
+  enum class kind : std::uint8_t {
+    name_server,
+    broker,
+    sender,
+    member,
+    group,
+    controller,
+    program
+  };
   enum class life : std::uint8_t { absent, starting, running, frozen, stopped, dead };
   struct change {
     story_time at{0};
@@ -33,6 +41,7 @@ struct run_lanes {
     /// A number for each slice: messages sent by a sender, acknowledged by a broker or to a sender,
     /// consumed by a member; of a group the most that waited for it.
     std::vector<std::int64_t> sent{}, acknowledged{}, consumed{}, lag{};
+    std::vector<std::pair<story_time, story_time>> master{}; ///< when a replica was the master
   };
   /// A fault that lasts, of a link or a disk.
   struct lasting_fault {
@@ -43,7 +52,6 @@ struct run_lanes {
   };
   struct totals {
     std::int64_t sent = 0, acknowledged = 0, refused = 0, in_doubt = 0, consumed = 0, lag_max = 0;
-    story_time pause_max{0}; ///< without an acknowledgement to anyone, while the story played
   };
 
   story_time ended{0}; ///< the story; healing follows
@@ -51,6 +59,8 @@ struct run_lanes {
   std::array<slices, 2> time{};
   std::vector<lane> lanes{};
   std::vector<lasting_fault> faults{};
+  /// Of a broker name: from the last sign of its old master until the new one leads.
+  std::vector<lasting_fault> elections{};
   totals sum{};
 };
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "runtime/testing/scenario/report/event_sentence.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {
 
@@ -21,18 +23,17 @@ constexpr std::size_t joined_moments_max =
 moment_kind kind_of_step(const story& what, int index) {
   if (index < 0 || index >= static_cast<int>(what.steps.size())) return moment_kind::harm;
   const auto& step = what.steps[static_cast<std::size_t>(index)];
-  switch (step.what) {
-    case deed::start:
-    case deed::thaw:
-    case deed::heal:
-    case deed::free_disk:
-    case deed::create_topic:
-    case deed::change_topic: return moment_kind::repair;
-    case deed::slow_disk:
-    case deed::stall_disk:
-    case deed::delay: return step.by.count() == 0 ? moment_kind::repair : moment_kind::harm;
-    default: return moment_kind::harm;
-  }
+  const bool is_harmless = ends_a_fault(step) || step.queues > 0 || step.what == deed::resume
+                           || (step.what == deed::delay && step.by.count() == 0);
+  return is_harmless ? moment_kind::repair : moment_kind::harm;
+}
+
+/// The step that the event carries out, if that has a title.
+const step* titled_step(const story& what, const event& of) {
+  const auto index = static_cast<std::size_t>(of.step);
+  const bool has_one = of.what <= happening::step_done && index < what.steps.size()
+                       && !what.steps[index].title.empty() && !reports_failed_step(of);
+  return has_one ? &what.steps[index] : nullptr;
 }
 
 /// nullopt: one of the many that only count.
@@ -63,7 +64,7 @@ std::optional<moment_kind> kind_of(const story& what, const event& of) {
 std::string label_of(const story& what, const event& of) {
   const auto index = static_cast<std::size_t>(of.step);
   if (of.what == happening::step_done && index < what.steps.size())
-    return mark_text(what.steps[index]);
+    return (reports_failed_step(of) ? "failed: " : "") + mark_text(what.steps[index]);
   switch (of.what) {
     case happening::started: return of.who + " started";
     case happening::stopped: return of.who + " stopped";
@@ -179,9 +180,15 @@ run_moments moments_of(const story& what, const chronicle& run, std::size_t log_
   std::map<std::pair<std::string, happening>, std::size_t> newest; // row of a process
   std::map<moment_kind, std::size_t> counts;
   const auto crowds = crowds_of(run);
+  std::set<std::pair<std::string_view, story_time>> titles;
   for (const auto& event : run.events) {
     const auto kind = kind_of(what, event);
     if (!kind) continue;
+    if (const auto* cause = titled_step(what, event)) {
+      if (titles.emplace(cause->title, cause->at).second)
+        moments.push_back({event.at, *kind, "", cause->title, {}, cause->title});
+      continue;
+    }
     if (const auto crowd = crowds.find({event.what, event.step}); crowd != crowds.end()) {
       if (&event == crowd->second.front())
         moments.push_back(moment_of_crowd(what, *kind, crowd->second));

@@ -10,6 +10,7 @@
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/report/report_page.hpp"
+#include "runtime/testing/scenario/report/result_text.hpp"
 #include "runtime/testing/scenario/report/run_moments.hpp"
 
 namespace cafmq::scenario {
@@ -244,29 +245,59 @@ std::string charts_text(const story& what, const chronicle& run) {
          + (marks.empty() ? "" : "  faults       " + marks + "\n");
 }
 
-std::string verdicts_text(const std::vector<verdict>& verdicts) {
+std::string verdicts_text(const std::vector<verdict>& verdicts,
+                          const std::vector<failed_step>& steps) {
   std::string text;
   for (const auto& one : verdicts) {
-    text += std::string{one.is_kept ? "✓ " : "✗ "} + one.promise;
-    if (!one.detail.empty()) text += one.is_kept ? " (" + one.detail + ")" : "\n    " + one.detail;
+    text += !one.is_kept ? "✗ " : one.permits_loss() ? "! " : one.is_checked ? "✓ " : "- ";
+    text += verdict_title(one);
+    if (!one.detail.empty())
+      text += one.is_kept && !one.permits_loss() ? " (" + one.detail + ")" : "\n    " + one.detail;
     text += "\n";
   }
-  const auto broken = std::count_if(verdicts.begin(), verdicts.end(),
-                                    [](const verdict& one) { return !one.is_kept; });
-  const auto all = std::to_string(verdicts.size());
-  if (!verdicts.empty())
-    text += "\n"
-            + (broken == 0 ? "all " + all + " checks passed"
-                           : std::to_string(broken) + " of " + all
-                               + (broken == 1 ? " checks failed" : " checks failed"))
-            + "\n";
-  return text;
+  for (const auto& one : steps)
+    text += "! " + failed_step_text(one) + "\n    " + one.text + "\n";
+  return verdicts.empty() ? text
+                          : printable_text(text) + "\n" + outcome_text(verdicts, steps) + "\n";
+}
+
+double in_milliseconds(story_time time) { return static_cast<double>(time.count()) / 1e3; }
+
+/// What each JSON result begins with.
+json_line result_json(const story& what, const played_story& run) {
+  const auto summary = summary_of(what, run.run, run.verdicts);
+  json_line pauses;
+  for (const auto& [producer, length] : summary.pauses)
+    pauses.real(producer, in_milliseconds(length));
+  const auto failed = failed_steps(what, run.run);
+  std::vector<std::string> steps;
+  steps.reserve(failed.size());
+  for (const auto& one : failed)
+    steps.push_back(json_line{}
+                      .real("atMs", in_milliseconds(one.at))
+                      .number("line", one.line)
+                      .text("what", one.text)
+                      .str());
+  json_line line;
+  line
+    .raw("summary", json_line{}
+                      .number("lost", summary.lost)
+                      .number("repeated", summary.repeated)
+                      .number("reordered", summary.reordered)
+                      .number("failedSends", summary.failed_sends)
+                      .real("longestPauseMs", in_milliseconds(summary.longest_pause))
+                      .raw("pausesMs", pauses.str())
+                      .str())
+    .raw("failedSteps", json_array(steps));
+  return line;
 }
 
 std::string verdict_json(const verdict& one) {
   json_line line;
-  line.text("promise", one.promise).flag("kept", one.is_kept);
-  if (!one.detail.empty()) line.text("detail", one.detail);
+  line.text("promise", one.promise);
+  if (one.is_checked) line.flag("kept", one.is_kept);
+  if (!one.lost.empty()) line.number("lost", std::ssize(one.lost));
+  if (!one.detail.empty()) line.text("detail", printable_text(one.detail));
   if (one.at) line.real("atMs", static_cast<double>(one.at->count()) / 1e3);
   if (!one.who.empty()) line.text("who", one.who);
   return line.str();
@@ -275,11 +306,13 @@ std::string verdict_json(const verdict& one) {
 } // namespace
 
 std::string timeline(const story& what, const played_story& run, const run_origin& origin) {
-  auto text = what.says.empty() ? std::string{} : what.says + "\n";
+  auto text = summary_text(summary_of(what, run.run, run.verdicts)) + "\n";
+  if (!what.says.empty()) text += what.says + "\n";
   text += origin.is_real ? "ran with real processes"
                          : "ran in virtual time with seed " + std::to_string(origin.seed);
   return text + "\n\n" + charts_text(what, run.run) + "\n" + account_text(what, run.run) + "\n"
-         + verdicts_text(run.verdicts) + "to repeat it: " + origin.command + "\n";
+         + verdicts_text(run.verdicts, failed_steps(what, run.run))
+         + "to repeat it: " + origin.command + "\n";
 }
 
 std::string run_json(const story& what, const played_story& run, const run_origin& origin) {
@@ -293,10 +326,14 @@ std::string run_json(const story& what, const played_story& run, const run_origi
                          .real("atMs", static_cast<double>(moment.at.count()) / 1e3)
                          .text("what", moment.words)
                          .str());
-  std::vector<std::string> verdicts;
+  std::vector<std::string> verdicts, not_checked, outputs;
   for (const auto& one : run.verdicts)
-    verdicts.push_back(verdict_json(one));
-  json_line line;
+    (one.is_checked ? verdicts : not_checked).push_back(verdict_json(one));
+  outputs.reserve(run.run.outputs.size());
+  for (const auto& one : run.run.outputs)
+    outputs.push_back(
+      json_line{}.text("who", one.who).text("text", printable_text(one.text)).str());
+  auto line = result_json(what, run);
   line.text("file", origin.file).text("says", what.says).flag("real", origin.is_real);
   if (!origin.is_real) // as text: scripts read numbers as doubles
     line.text("seed", std::to_string(origin.seed)).text("trace", std::to_string(run.run.trace));
@@ -310,8 +347,18 @@ std::string run_json(const story& what, const played_story& run, const run_origi
     .number("inDoubt", all.in_doubt)
     .number("consumed", all.consumed)
     .raw("faults", json_array(faults))
-    .raw("verdicts", json_array(verdicts));
+    .raw("verdicts", json_array(verdicts))
+    .raw("notChecked", json_array(not_checked))
+    .raw("outputs", json_array(outputs));
+  if (!origin.seeds.empty()) line.raw("seeds", json_array(origin.seeds));
   return line.str();
+}
+
+std::string seed_json(const story& what, const played_story& run, std::uint64_t seed) {
+  return result_json(what, run)
+    .text("seed", std::to_string(seed))
+    .flag("kept", run.kept_all())
+    .str();
 }
 
 } // namespace cafmq::scenario

@@ -143,7 +143,8 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   else
     fixed_masters_.insert(process);
   look(); // before the others truncate
-  if (!is_long_running(story_)) return;
+  // No operator will resend what they truncate. The ledger decides whether it could be lost.
+  if (!is_long_running(story_)) return discard_for(process, allowance::unreachable_replica);
   if (!are_related(cluster_, replicas_of(story_, process)))
     add({.what = audit_entry::kind::unrelated_log, .who = process});
   if (!has_controllers) {
@@ -195,7 +196,17 @@ void record_watch::discard_for(const std::string& process, allowance cause) {
   all.begin = INT64_MAX; // of the shortest log: unrelated logs have their own positions
   for (const auto& replica : replicas_of(story_, process))
     all.begin = std::min(all.begin, contents_of(cluster_, story_, {replica}).begin);
-  note_destroyed(all, contents_of(cluster_, story_, {process}), cause);
+  const auto own = contents_of(cluster_, story_, {process});
+  const auto missing = missing_records(all, own);
+  if (missing.empty()) return;
+  for (const auto& replica : replicas_of(story_, process)) {
+    const auto other = contents_of(cluster_, story_, {replica});
+    for (const auto& key : missing) {
+      all.records.at(key).successor = process;
+      if (other.records.contains(key)) all.records.at(key).holders.push_back(replica);
+    }
+  }
+  note_destroyed(all, own, cause);
 }
 
 void record_watch::note_destroyed(const log_contents& before, const log_contents& after,

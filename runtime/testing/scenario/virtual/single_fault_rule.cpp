@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/virtual/log_contents.hpp"
 
 namespace cafmq::scenario {
@@ -11,36 +12,22 @@ namespace {
 /// Stands for a replica while all links of a broker name are faulty. No process has such a name.
 constexpr std::string_view whole_network = "the network";
 
-bool disturbs_link(deed what) {
-  return what == deed::cut || what == deed::delay || what == deed::lose;
-}
+bool disturbs_link(deed what) { return disturbs(what, step_disturbs::link); }
 
 /// An operator may do these while other replicas are stopped, too.
 bool is_maintenance(deed what) {
-  return what == deed::stop || what == deed::wipe_disk || what >= deed::restore;
+  return what == deed::stop || destroys(what, step_destroys::store)
+         || destroys(what, step_destroys::file);
 }
 
-bool changes_disk(deed what) {
-  return what == deed::power_cut || what == deed::tear_disk || what == deed::damage_disk
-         || what == deed::wipe_disk || what >= deed::restore;
-}
-
-bool is_lasting(const step& what) {
-  return disturbs_link(what.what) || what.what == deed::fill_disk
-         || ((what.what == deed::slow_disk || what.what == deed::stall_disk)
-             && what.by.count() > 0);
-}
-
-bool affects_replica(const step& what) {
-  return is_lasting(what) || changes_disk(what.what) || what.what == deed::stop
-         || what.what == deed::kill || what.what == deed::freeze;
-}
+bool affects_replica(const step& what) { return is_fault(what) || what.what == deed::stop; }
 
 } // namespace
 
 std::string single_fault_rule::admit(const step& what) {
   if (!story_.is_strict) return {};
   if (what.what == deed::move_clock) return admit_clock(what);
+  if (has_standby(story_)) return {}; // it has no step that takes a record
   end_faults(what);
   const auto victims = victims_of(what);
   std::set<std::string> brokers;
@@ -118,30 +105,17 @@ std::string single_fault_rule::objection(const step& what, const std::string& vi
 }
 
 void single_fault_rule::note(const step& what, const std::string& victim) {
-  if (what.what == deed::stop || (story_.pause_max && !changes_disk(what.what))) return;
+  if (what.what == deed::stop || (story_.pause_max && !changes_store(what.what))) return;
   const auto broker = broker_name_of(story_, victim);
   faulty_[broker] = what.who.empty() ? whole_network : victim;
   if (is_lasting(what)) lasting_.emplace(broker, what);
-  if (changes_disk(what.what))
+  if (changes_store(what.what))
     required_ends_[victim] = contents_of(cluster_, story_, replicas_of(story_, victim)).end;
   if (what.what == deed::damage_disk && cluster_.runs(victim)) awaits_damage_.insert(victim);
 }
 
 void single_fault_rule::end_faults(const step& what) {
-  std::erase_if(lasting_, [&](const auto& one) {
-    const step& fault = one.second;
-    if (what.what == deed::heal)
-      return disturbs_link(fault.what)
-             && (what.who.empty()
-                 || (what.one_way ? what.who == fault.who && fault.one_way
-                                  : std::ranges::is_permutation(what.who, fault.who)));
-    const bool ends_it = what.what == deed::free_disk
-                           ? fault.what == deed::fill_disk
-                           : what.what == fault.what && !is_lasting(what);
-    return ends_it && std::ranges::all_of(fault.who, [&](const std::string& name) {
-             return std::ranges::count(what.who, name) > 0;
-           });
-  });
+  std::erase_if(lasting_, [&](const auto& one) { return ends(what, one.second); });
 }
 
 bool single_fault_rule::has_recovered(const std::string& broker) {

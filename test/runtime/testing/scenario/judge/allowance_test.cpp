@@ -80,7 +80,7 @@ TEST_CASE("allowances: a timer survives whatever its message would survive") {
     told.sender().delay = 5s;
     told.acknowledged(100, 0, 0);
     told.befalls(200, deed::power_cut, happening::lost_power, "broker-a");
-    CHECK(outcome(told, delayed_messages_come_in_time)
+    CHECK(outcome(told, nothing_acknowledged_is_lost)
           == (flush == "SYNC_FLUSH" ? "violated" : "unflushed=1"));
   }
 }
@@ -182,9 +182,9 @@ TEST_CASE("long-running scenarios: fencing, order, ownership and duplicates are 
   for (const auto& one : judge(told.of, told.run))
     if (!one.is_kept) violated += one.promise + "; ";
   CHECK(violated
-        == "only the newest master acknowledges; each message is stored once; nothing comes twice "
-           "without a fault; the order of senders is kept; orderly members skip nothing; no queue "
-           "has two owners; each message is kept for its retention; ");
+        == "nothing acknowledged is lost; each message is stored once; nothing comes twice without "
+           "a fault; the order of senders is kept; orderly members skip nothing; no queue has two "
+           "owners; only the newest master acknowledges; ");
 }
 
 } // namespace cafmq::scenario::allowance_test

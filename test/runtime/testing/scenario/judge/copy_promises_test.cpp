@@ -67,11 +67,11 @@ TEST_CASE("D8: with a lost disk only those messages may be gone that no slave ha
   copied_run told;
   told.sent(100, 0);
   told.copied(101, 1);
-  told.sent(200, 1);
-  told.befalls(300, deed::kill, happening::killed, "broker-a");
-  told.does(400, deed::wipe_disk, {"broker-a"});
-  told.add(500, happening::started, "broker-a");
-  told.leads(600, "broker-a");
+  told.sent(2'200, 1);
+  told.befalls(2'300, deed::kill, happening::killed, "broker-a");
+  told.does(2'400, deed::wipe_disk, {"broker-a"});
+  told.add(2'500, happening::started, "broker-a");
+  told.leads(2'600, "broker-a");
   told.stored(0, 0);
   CHECK(told.keeps(is_lost));
   told.run.end.messages.clear();

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "runtime/testing/scenario/judge/judgement.hpp"
+#include "runtime/testing/scenario/judge/run_summary.hpp"
 #include "runtime/testing/scenario/judge/told_run.hpp"
 
 namespace cafmq::scenario::judgement_test::judgement_test {
@@ -34,6 +35,26 @@ TEST_CASE("judge: what is not quiet in the end is said") {
   const auto quiet = judge(told.of, told.run).front();
   CHECK_FALSE(quiet.is_kept);
   CHECK(quiet.detail == "billing has a lag of 3; waited for 600 s");
+}
+
+TEST_CASE("summary: it counts each kind of harm once") {
+  told_run told;
+  told.acknowledged(1, 0, 1);
+  told.acknowledged(2, 1, 0);
+  told.stored(1, 0);
+  told.stored(0, 1);
+  told.consumed(3, 1, 0);
+  for (int i = 0; i < 3; ++i)
+    told.consumed(4, 0, 1);
+  told.add(10, happening::sent, "shop", told.shop(2));
+  told.add(11, happening::refused, "shop", told.shop(2));
+  told.acknowledged(50, 3, 2);
+  const auto sum = summary_of(told.of, told.run, judge(told.of, told.run));
+  CHECK(sum.lost == 1);
+  CHECK(sum.repeated == 2);
+  CHECK(sum.reordered == 1);
+  CHECK(sum.failed_sends == 1);
+  CHECK(sum.pauses.at("shop") == std::chrono::milliseconds{40});
 }
 
 TEST_CASE("judge: names that the story does not have break nothing") {

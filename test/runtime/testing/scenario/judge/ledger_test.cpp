@@ -31,9 +31,11 @@ struct one_message : told_run {
                                                   what == kind::skipped ? "" : shop(0),
                                                   {topic, "broker-a", 0, 0}});
   }
-  disposition result() const { return make_ledger(of, run).at(0).result; }
+  disposition result() const { return make_ledger({of, run}).at(0).result; }
   bool keeps(std::string_view promise) const {
-    const auto verdicts = judge_ledger(of, run);
+    const auto verdicts = std::vector{all_that_is_stored_is_consumed({of, run}),
+                                      nothing_withdrawn_is_delivered({of, run}),
+                                      delayed_messages_come_in_time({of, run})};
     const auto found = std::ranges::find(verdicts, promise, &verdict::promise);
     REQUIRE(found != verdicts.end());
     return found->is_kept;
@@ -43,10 +45,10 @@ struct one_message : told_run {
 TEST_CASE_FIXTURE(one_message, "ledger: a message without an outcome is lost, however long ago") {
   skips(200, 1'000h);
   CHECK(result() == disposition::lost);
-  CHECK_FALSE(keeps("every acknowledged message is accounted for"));
+  CHECK_FALSE(keeps("all that is stored is consumed"));
   add(300, happening::consumed, "billing-1", shop(0), place(0));
   CHECK(result() == disposition::consumed);
-  CHECK(keeps("every acknowledged message is accounted for"));
+  CHECK(keeps("all that is stored is consumed"));
 }
 
 TEST_CASE("ledger: an unread message expires after the retention time, and not before") {
@@ -129,26 +131,26 @@ TEST_CASE("ledger: skipped time counts towards a delay") {
     told.sender().delay = 50h;
     told.skips(200, skipped);
     told.add(300, happening::begun, "billing-1", told.shop(0), told.place(0));
-    CHECK(told.keeps("no delayed message is early") == (skipped == 50h));
+    CHECK(told.keeps("delayed messages come in time") == (skipped == 50h));
   }
 }
 
 TEST_CASE_FIXTURE(one_message, "ledger: only a reset or a changed store sets offsets back") {
   audit(200, kind::committed, "orders", "billing").place.offset = 1;
   add(400, happening::begun, "billing-1", shop(0), place(0));
-  CHECK_FALSE(offsets_do_not_go_back(of, run).is_kept);
+  CHECK_FALSE(offsets_do_not_go_back({of, run}).is_kept);
   SUBCASE("reset") { does(300, deed::replay, {"billing"}); }
   SUBCASE("restore") { does(300, deed::restore, {"broker-a"}); }
-  CHECK(offsets_do_not_go_back(of, run).is_kept);
+  CHECK(offsets_do_not_go_back({of, run}).is_kept);
 }
 
 TEST_CASE_FIXTURE(one_message, "ledger: a full disk sets offsets back only if it met the stop") {
   does(10, deed::fill_disk, {"broker-a"});
   audit(200, kind::committed, "orders", "billing").place.offset = 1;
   add(400, happening::begun, "billing-1", shop(0), place(0));
-  CHECK(offsets_do_not_go_back(of, run).is_kept);
+  CHECK(offsets_do_not_go_back({of, run}).is_kept);
   does(150, deed::free_disk, {"broker-a"});
-  CHECK_FALSE(offsets_do_not_go_back(of, run).is_kept);
+  CHECK_FALSE(offsets_do_not_go_back({of, run}).is_kept);
 }
 
 TEST_CASE_FIXTURE(one_message, "ledger: a lost disk excuses a message only with its last record") {
@@ -195,7 +197,8 @@ TEST_CASE("ledger: a late first queue is excused only by a name server's absence
     if (has_outage) told.add(1'000, happening::started, "name-server");
     told.acknowledged(sent_at, 0, 0);
     told.add(9'000, happening::took_queue, "billing-1");
-    return make_ledger(told.of, told.run).at(0).result;
+    told.does(9'500, deed::skip, {});
+    return make_ledger({told.of, told.run}).at(0).result;
   };
   CHECK(result_for(false, 2'000) == disposition::lost);
   CHECK(result_for(true, 2'000) == disposition::destroyed);

@@ -71,7 +71,7 @@ TEST_CASE("nothing acknowledged is lost: a power cut takes what was not flushed,
   young.befalls(10'400, deed::power_cut, happening::lost_power, "broker-a");
   CHECK(keeps(young, is_lost)); // a flush comes every 10 s, and is looked for every 500 ms
   CHECK(is_lost({young.of, young.run}).detail
-        == "10 acknowledged, 10 of them covered by an allowance");
+        == "10 not flushed before a power failure; set flushDiskType=SYNC_FLUSH");
 
   auto old = loses_from(0);
   old.befalls(10'600, deed::power_cut, happening::lost_power, "broker-a");
@@ -164,7 +164,8 @@ TEST_CASE("all that is stored is consumed: by every group, in doubt or not") {
   auto told = loses_from(10);
   told.of.clients.push_back({"audit-1", {}, member_role{"audit", "orders"}});
   const auto result = all_that_is_stored_is_consumed({told.of, told.run});
-  CHECK(result.detail == "audit never consumed message shop 0, sent at 0 s; 9 more");
+  CHECK(result.detail
+        == "audit never consumed message shop 0, sent at 0 s: it was never delivered; 9 more");
   CHECK(result.who == "audit");
 
   auto doubtful = loses_from(10);
@@ -185,6 +186,8 @@ TEST_CASE("all that is stored is consumed: nobody must have what was lost, or di
   told.of.clients.push_back({"other-1", {}, member_role{"other", "payments"}});
   CHECK(keeps(told, all_that_is_stored_is_consumed));
   told.acknowledged(9'900, 10, 10);
+  CHECK_FALSE(keeps(told, all_that_is_stored_is_consumed));
+  told.does(9'950, deed::wipe_disk, {"broker-a"});
   CHECK(keeps(told, all_that_is_stored_is_consumed));
 }
 
@@ -195,7 +198,7 @@ TEST_CASE("all that is stored is consumed: each member gets all, when it consume
   told.of.clients[2].name = "billing-2";
   told.goes_well(0, 0);
   CHECK(all_that_is_stored_is_consumed({told.of, told.run}).detail
-        == "billing-2 never consumed message shop 0, sent at 0 s");
+        == "billing-2 never consumed message shop 0, sent at 0 s: it was never delivered");
   told.consumed(1, 0, 0, "billing-2");
   CHECK(keeps(told, all_that_is_stored_is_consumed));
 }

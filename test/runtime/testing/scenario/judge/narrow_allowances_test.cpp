@@ -11,7 +11,10 @@ using namespace std::chrono_literals;
 using kind = audit_entry::kind;
 
 struct checked_run : told_run {
-  checked_run() { run.ended = run.healed = 200s; }
+  checked_run() {
+    run.ended = run.healed = 200s;
+    run.end.has_read_disks = true;
+  }
 
   verdict check(std::string_view words) const {
     const auto all = judge(of, run);
@@ -136,9 +139,9 @@ TEST_CASE_FIXTURE(checked_run, "retention: it does not hide that a group has ski
   acknowledged(100, 0, 0);
   skips(1'000, 100h);
   audit(2'000, kind::removed);
-  CHECK(keeps("accounted for"));
+  CHECK(keeps("stored is consumed"));
   audit(1'000, kind::progress, "billing", 1);
-  CHECK_FALSE(keeps("accounted for"));
+  CHECK_FALSE(keeps("stored is consumed"));
 }
 
 TEST_CASE_FIXTURE(checked_run, "retention: a topic's own needs a record, hidden not too early") {
@@ -146,20 +149,20 @@ TEST_CASE_FIXTURE(checked_run, "retention: a topic's own needs a record, hidden 
   of.steps.back().by = 10h;
   acknowledged(100, 0, 0);
   skips(1'000, 20h);
-  CHECK_FALSE(keeps("accounted for"));
+  CHECK_FALSE(keeps("stored is consumed"));
   audit(2'000, kind::kept);
-  CHECK(keeps("accounted for"));
+  CHECK(keeps("stored is consumed"));
   audit(1'000, kind::first_offset, {}, 1);
-  CHECK_FALSE(keeps("accounted for"));
+  CHECK_FALSE(keeps("stored is consumed"));
 }
 
 TEST_CASE_FIXTURE(checked_run, "retention: a consumed message must be kept, too") {
   acknowledged(100, 0, 0);
   consumed(100, 0, 0);
   skips(1'000, 20h);
-  CHECK_FALSE(keeps("kept for its retention"));
+  CHECK_FALSE(keeps("acknowledged is lost"));
   stored(0, 0);
-  CHECK(keeps("kept for its retention"));
+  CHECK(keeps("acknowledged is lost"));
 }
 
 TEST_CASE_FIXTURE(checked_run, "dead letters: without a failure they need pops that timed out") {
@@ -167,22 +170,107 @@ TEST_CASE_FIXTURE(checked_run, "dead letters: without a failure they need pops t
   acknowledged(100, 0, 0);
   audit(9'000, kind::dead_letter, "billing");
   member().pops = 10s;
-  CHECK_FALSE(keeps("accounted for"));
+  CHECK_FALSE(keeps("stored is consumed"));
+  restarts(150, "billing-1");
+  CHECK_FALSE(keeps("stored is consumed")); // one fault does not fail 17 deliveries
   does(200, deed::cut, {"broker-a", "billing-1"});
-  CHECK(keeps("accounted for"));
+  CHECK(keeps("stored is consumed"));
   member().pops = {};
-  CHECK_FALSE(keeps("accounted for"));
+  CHECK_FALSE(keeps("stored is consumed"));
 }
 
-TEST_CASE("transactions: a commit is parked only if its first check was disturbed") {
-  for (const auto at : {30'000, 40'000}) {
+TEST_CASE("transactions: a commit is parked only if no check could be answered") {
+  for (const auto back : {30'000, 450'000}) {
     checked_run told;
     told.sender().transactions = true;
     told.acknowledged(100, 0, 0);
-    told.skips(at, 100h);
-    told.audit(at + 1, kind::parked);
-    CHECK(told.keeps("accounted for") == (at == 30'000));
+    told.befalls(101, deed::kill, happening::killed, "shop");
+    told.befalls(back, deed::start, happening::started, "shop");
+    told.audit(500'000, kind::parked);
+    CHECK(told.keeps("stored is consumed") == (back == 450'000));
   }
+}
+
+TEST_CASE("repeats: a fault does not bring back what was committed long before") {
+  for (const auto at : {5'000, 20'000}) {
+    checked_run told;
+    told.goes_well(100, 0);
+    told.restarts(at, "broker-a");
+    told.consumed(21'000, 0, 0);
+    CHECK(told.keeps("comes twice") == (at == 5'000));
+  }
+}
+
+TEST_CASE("sites: a move excuses nothing before it, or long after it") {
+  for (const auto move : {deed::promote_site, deed::force_site})
+    for (const auto at : {1'000, 49'900, 150'000}) {
+      checked_run told;
+      told.of.brokers.push_back({"standby", {"asyncLearner=true"}, "broker-a"});
+      told.of.senders = {{"shop", 0}};
+      told.does(50'000, move, {"standby"});
+      told.goes_well(at, 0);
+      told.consumed(at + 200, 0, 0);
+      told.add(at + 200, happening::overstepped, "broker-a").text = "standby";
+      told.add(at + 200, happening::sent, "shop", told.shop(1));
+      told.add(at + 200, happening::refused, "shop", told.shop(1));
+      CHECK(told.keeps("comes twice") == (at == 49'900));
+      CHECK(told.keeps("newest master") == (at == 49'900 && move == deed::force_site));
+      CHECK_FALSE(told.keeps("failed sends"));
+    }
+}
+
+TEST_CASE("real runs: a failover may lose only what the new master had no time to copy") {
+  for (const bool has_standby_site : {false, true})
+    for (const auto sent_at : {1'000, 21'000, 100'000}) {
+      checked_run told;
+      told.run.end.has_read_disks = false;
+      told.of.controllers = 3;
+      told.of.brokers.push_back({"other", {}, "broker-a"});
+      told.of.senders = {{.client = "shop", .lost_max = 0}};
+      told.of.groups = {{.group = "billing", .lost_max = 1}};
+      told.does(20'000, deed::cut, {"broker-a", "other"});
+      if (has_standby_site) {
+        told.of.brokers[0].settings = {"brokerRole=SYNC_MASTER"};
+        told.of.brokers[1].settings = {"asyncLearner=true"};
+        told.does(22'000, deed::force_site, {"other"});
+      }
+      told.add(23'000, happening::leads, "other").place.broker = "broker-a";
+      told.does(24'000, deed::heal, {});
+      told.acknowledged(sent_at, 0, 0);
+      CHECK(told.check("acknowledged is lost").lost == std::vector{told.shop(0)});
+      CHECK(told.keeps("acknowledged is lost") == (sent_at == 21'000));
+      CHECK_FALSE(told.keeps("shop loses"));
+      CHECK(told.keeps("billing loses"));
+      CHECK_FALSE(told.check("newest master").is_checked);
+    }
+}
+
+TEST_CASE_FIXTURE(checked_run,
+                  "programs: their messages are accepted, and their faults excuse nothing") {
+  goes_well(100, 0);
+  stored(1, 1);
+  run.end.messages.back().message.clear();
+  add(150, happening::begun, "billing-1", "", place(1));
+  CHECK_FALSE(keeps("what was accepted"));
+  run.outputs = {{"app", ""}};
+  CHECK(std::ranges::all_of(judge(of, run), &verdict::is_kept));
+  restarts(200, "app");
+  does(250, deed::cut, {"app", "broker-a"});
+  consumed(300, 0, 0);
+  CHECK_FALSE(keeps("comes twice"));
+}
+
+TEST_CASE_FIXTURE(checked_run,
+                  "copies: Java's producer makes up to three, and only after a fault") {
+  of.clients[0].sdk = "remoting";
+  goes_well(1'000, 0);
+  stored(0, 1);
+  stored(0, 2);
+  CHECK_FALSE(keeps("stored once"));
+  restarts(1'000, "broker-a");
+  CHECK(keeps("stored once"));
+  stored(0, 3);
+  CHECK_FALSE(keeps("stored once"));
 }
 
 TEST_CASE_FIXTURE(checked_run, "locks: the exit of a proxy loses none") {

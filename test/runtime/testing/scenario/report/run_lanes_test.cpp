@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <numeric>
 
+#include "runtime/testing/scenario/judge/run_summary.hpp"
 #include "runtime/testing/scenario/report/run_lanes.hpp"
 #include "runtime/testing/scenario/sample_run.hpp"
 
@@ -124,7 +125,7 @@ TEST_CASE("run_lanes: a fault of a link or disk lasts until it is healed, or the
   CHECK(faults[2].what == "loses 10 %");
 }
 
-TEST_CASE("run_lanes: a pause ends with a receipt, not with a refusal") {
+TEST_CASE("summary: a pause ends with a receipt, not with a refusal") {
   story of;
   of.clients = {{"shop", {}, sender_role{"orders"}}};
   chronicle run;
@@ -133,7 +134,7 @@ TEST_CASE("run_lanes: a pause ends with a receipt, not with a refusal") {
     {1s, happening::sent, "shop", "shop 1"}, {1100ms, happening::refused, "shop", "shop 1"},
     {2s, happening::sent, "shop", "shop 2"}, {2500ms, happening::acknowledged, "shop", "shop 2"},
     {9s, happening::sent, "shop", "shop 3"}, {9100ms, happening::acknowledged, "shop", "shop 3"}};
-  CHECK(lanes_of(of, run).sum.pause_max == 1500ms);
+  CHECK(summary_of(of, run, {}).longest_pause == 1500ms);
 }
 
 } // namespace run_lanes_test

@@ -1,7 +1,12 @@
 #include <doctest/doctest.h>
+#include <nlohmann/json.hpp>
 
 #include "runtime/testing/scenario/report/report_page.hpp"
+#include "runtime/testing/scenario/report/result_text.hpp"
+#include "runtime/testing/scenario/report/run_lanes.hpp"
 #include "runtime/testing/scenario/sample_run.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::scenario::run_text_test::run_text_test {
 namespace {
@@ -70,6 +75,54 @@ TEST_CASE("timeline: endless trouble is told once, and of too many faults only t
   CHECK(has(text, "broker-a was killed"));
   CHECK(has(text, "are omitted"));
   CHECK(std::count(text.begin(), text.end(), '\n') < 150);
+}
+
+TEST_CASE("results: each form shows a permitted loss, the new master, and a step without effect") {
+  const auto read = read_story(R"({
+    "brokers": {"a": {}, "b": {"slaveOf": "a"}}, "controllers": 3, "topics": {"orders": {}},
+    "clients": {"shop": {"sends": "orders", "every": "100ms"}}, "lasts": "8s",
+    "steps": [{"at": "1050ms", "cut": ["a", "b"]}, {"at": "1550ms", "kill": "a"},
+              {"at": "7s", "kill": ["controller-1", "controller-2", "controller-3"]},
+              {"at": "7s", "promote": "b"}]})",
+                               "file");
+  REQUIRE(to_lines(read.faults) == "");
+  const auto& of = read.what;
+  const auto played = play(of, *make_virtual_stage(1)).value();
+  CHECK(played.kept_all());
+  CHECK(timeline(of, played, virtual_run).starts_with("5 lost, 0 repeated, 0 reordered, "));
+  for (const auto form : {timeline, report_page, junit_suite}) {
+    const auto text = form(of, played, virtual_run);
+    CHECK(has(text, "5 acknowledged messages lost"));
+    CHECK(has(text, "brokerRole=SYNC_MASTER"));
+    CHECK(has(text, "(line 6) did not take effect"));
+    CHECK_FALSE(has(text, "✓ nothing acknowledged"));
+  }
+  const auto json = nlohmann::json::parse(run_json(of, played, virtual_run));
+  CHECK(json["summary"]["lost"] == 5);
+  CHECK(json["summary"]["pausesMs"]["shop"] > 0);
+  CHECK(json["failedSteps"].size() == 1);
+  const auto drawn = lanes_of(of, played.run);
+  CHECK(std::ranges::count(drawn.lanes, run_lanes::kind::controller, &run_lanes::lane::is) == 3);
+  CHECK(drawn.elections.at(0).begin == std::chrono::milliseconds{1550});
+  CHECK(drawn.lanes.at(5).master.at(0).first == drawn.elections.at(0).end);
+  CHECK_FALSE(drawn.lanes.at(5).acknowledged.empty());
+}
+
+TEST_CASE("results: steps with one title are one line, and a program has a row and its output") {
+  story of;
+  played_story played;
+  played.run.events = {{{}, happening::started, "app"}};
+  for (int i = 0; i < 3; ++i) {
+    of.steps.push_back(
+      {.what = deed::cut, .who = {"a", std::to_string(i)}, .title = "mq2 is isolated"});
+    played.run.events.push_back({story_time{i}, happening::step_done, "a", {}, {}, "a cut", i});
+  }
+  played.run.outputs = {{"app", "<b>ä\x1B\xFF"}};
+  CHECK(has(run_json(of, played, {}), R"("faults":[{"atMs":0,"what":"mq2 is isolated"}])"));
+  CHECK(lanes_of(of, played.run).faults.size() == 1);
+  CHECK(lanes_of(of, played.run).lanes.back().name == "app");
+  for (const auto form : {report_page, junit_suite})
+    CHECK(has(form(of, played, {}), "&lt;b&gt;ä\uFFFD\uFFFD<"));
 }
 
 TEST_CASE("run_json: one object on one line") {

@@ -29,7 +29,10 @@ std::string balance(const read_story_result& read) {
   REQUIRE_MESSAGE(played, cafmq::sentence(played ? caf::error{} : played.error()));
   for (const auto& one : played->verdicts)
     CHECK_MESSAGE(one.is_kept, one.promise, ": ", one.detail);
-  return played->verdicts.at(1).detail;
+  const auto& consumed = played->verdicts.at(2);
+  return consumed.lost.empty() ? consumed.detail
+                               : std::to_string(consumed.lost.size()) + " of "
+                                   + std::to_string(consumed.inputs) + " lost";
 }
 
 TEST_CASE("operator steps: skipped days expire the full segments") {
@@ -54,7 +57,7 @@ TEST_CASE("operator steps: a restore destroys what came after the backup") {
           "", "", R"({"at": "450ms", "stop": "broker-a"}, {"at": "450ms", "backUp": "broker-a"},
     {"at": "450ms", "start": "broker-a"}, {"at": "5s", "stop": "broker-a"}, {"at": "5s", "restore": "broker-a"},
     {"at": "6s", "start": ["broker-a", "billing-1"]})"))
-        == "5 consumed, 5 destroyed by a step");
+        == "5 of 10 lost");
 }
 
 TEST_CASE("operator steps: a setting changes with the next start") {
