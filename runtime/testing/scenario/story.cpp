@@ -71,10 +71,19 @@ bool has_strict_cluster(const story& of) {
     const auto values = values_of(of, key);
     return std::ranges::count(values, value) == std::ssize(values);
   };
-  const auto has_three = [&](const std::string& name) { return members_of(of, name).size() == 3; };
+  const auto has_three = [&](const std::string& name) {
+    return std::ranges::count_if(
+             members_of(of, name),
+             [&](const broker_role* one) { return !is_in_standby_site(of, one->name); })
+           == 3;
+  };
+  const auto takes_records = [](const step& one) {
+    return changes_store(one.what) || loses_metadata(one.what);
+  };
   const bool has_three_machines = of.name_servers.size() == 3 && of.controllers == 3;
   return (of.pause_max ? has_three_machines : of.controllers > 0)
-         && !has_step(of, {deed::join_controllers}) && !has_standby(of)
+         && !has_step(of, {deed::join_controllers})
+         && (!has_standby(of) || (!of.pause_max && std::ranges::none_of(of.steps, takes_records)))
          && std::ranges::all_of(broker_names(of), has_three)
          && is_always("brokerRole", "SYNC_MASTER") && is_always("minInSyncReplicas", "2");
 }
