@@ -150,11 +150,10 @@ def try_grpc_sdks(names):
     return results
 
 
-def try_tools(command, program, directory):
+def try_tools(command, program):
     """Each command of mqadmin does what mqadmin.txt says."""
-    directory.mkdir()
     with Cluster() as cluster:
-        node = Single(cluster)
+        node, directory = Single(cluster), cluster.folder
         call(program, "topic", "create", "adm", "--queues", "1", "-n", node.name_server)
         sent = json.loads(subprocess.run([program, "produce", "adm", "--json", "-n", node.name_server], input="one\n",
                                          text=True, check=True, stdout=subprocess.PIPE).stdout)
@@ -185,7 +184,7 @@ def test_the_table_of_features(options):
     with tempfile.TemporaryDirectory(prefix="cafmq-clients-") as work, concurrent.futures.ThreadPoolExecutor(3) as pool:
         under_way = {name: pool.submit(try_client, name, command, PROGRAM, pathlib.Path(work) / str(i))
                      for i, (name, command) in enumerate(commands.items())}
-        tools = pool.submit(try_tools, tools_command, PROGRAM, pathlib.Path(work) / "tools") if tools_command else None
+        tools = pool.submit(try_tools, tools_command, PROGRAM) if tools_command else None
         results = {name: one.result() for name, one in under_way.items()}
         refused = tools.result() if tools else []
     features = {feature for all_of in results.values() for feature in all_of}

@@ -172,6 +172,7 @@ def run(cluster: TieredCluster) -> None:
 
 def test_five_times_the_disks(options):
     load_command(Path(), "")  # installs what is missing
+    jars(*SDK)
     with TieredCluster(environment=bare_environment(), seconds=LIMIT_SECONDS) as cluster:
         cluster.boot(options.megabytes * 200_000)
         run(cluster)
