@@ -118,7 +118,8 @@ struct group_lag {
 /// Walks through the events once and fills the lanes.
 class lane_filling {
 public:
-  lane_filling(const story& what, run_lanes& into) : into_{into} {
+  lane_filling(const story& what, bool is_virtual, run_lanes& into)
+      : into_{into}, is_virtual_{is_virtual} {
     if (const auto names = broker_names(what); names.size() == 1) only_broker_ = names.front();
     for (std::size_t i = 0; i < into.lanes.size(); ++i) {
       auto& to = into.lanes[i];
@@ -194,7 +195,9 @@ private:
   void add_receipt(const event& what, std::size_t slice) {
     auto replica = what.member;
     const auto broker = what.place.broker.empty() ? only_broker_ : what.place.broker;
-    if (replica.empty()) replica = masters_.contains(broker) ? masters_[broker] : broker;
+    // Virtual time finds the replica by the log position, which a new master may have reused.
+    if (replica.empty() || (is_virtual_ && what.text.empty() && !overstepped_.contains(replica)))
+      replica = masters_.contains(broker) ? masters_[broker] : broker;
     count(replica, &lane::acknowledged, slice);
     if (what.text.empty()) last_receipts_[replica] = what.at;
   }
@@ -210,6 +213,7 @@ private:
     const auto now = life_after(what.what);
     if (what.what == happening::follows || now == life::dead || now == life::stopped)
       end_master(what.who, at);
+    if (what.what == happening::overstepped) overstepped_.insert(what.who);
     if (what.what != happening::leads) return;
     if (const auto former = std::exchange(masters_[what.place.broker], what.who); !former.empty()) {
       auto [since, until] = into_.lanes[by_name_.at(former)].master.back();
@@ -265,6 +269,8 @@ private:
   }
 
   run_lanes& into_;
+  bool is_virtual_;
+  std::set<std::string> overstepped_; ///< masters that went on after they were replaced
   std::unordered_map<std::string, std::size_t> by_name_;
   std::set<std::string> started_; ///< and not ready yet
   std::unordered_map<std::string, std::string> topic_of_, group_of_;
@@ -380,7 +386,7 @@ run_lanes lanes_of(const story& what, const chronicle& run, std::int64_t numbers
     slices_between(story_time{0}, heals ? run.ended : result.end, heals ? count * 3 / 4 : count);
   const auto played = result.time[0].width * result.time[0].count;
   result.time[1] = slices_between(played, result.end, count / 4);
-  lane_filling filling{what, result};
+  lane_filling filling{what, run.end.has_read_disks, result};
   for (const auto& event : run.events)
     filling.add(event);
   filling.end();

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
+#include <numeric>
 
 #include "runtime/testing/scenario/report/report_page.hpp"
 #include "runtime/testing/scenario/report/result_text.hpp"
@@ -106,6 +107,8 @@ TEST_CASE("results: each form shows a permitted loss, the new master, and a step
   CHECK(drawn.elections.at(0).begin == std::chrono::milliseconds{1550});
   CHECK(drawn.lanes.at(5).master.at(0).first == drawn.elections.at(0).end);
   CHECK_FALSE(drawn.lanes.at(5).acknowledged.empty());
+  const auto& by_old_master = drawn.lanes.at(4).acknowledged;
+  CHECK(std::reduce(by_old_master.begin(), by_old_master.end()) == 16);
 }
 
 TEST_CASE("results: steps with one title are one line, and a program has a row and its output") {
