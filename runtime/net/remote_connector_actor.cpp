@@ -77,7 +77,8 @@ void read(line_pointer self, const std::vector<char>& received) {
   state.cutter.input(std::max(received.size(), state.cutter.missing())); // room for the whole frame
   auto frames = state.cutter.take(received);
   if (!frames) return self->quit();
-  if (!frames->empty()) self->send(state.owner, frames_received{std::move(*frames)});
+  // Also without a whole frame: a server that sends a large response slowly is not silent.
+  self->send(state.owner, frames_received{std::move(*frames)});
   // CAF zeroes the whole buffer before each read. What follows a frame would be copied once more.
   const auto wanted = state.cutter.missing() > 0 ? state.cutter.missing() : line_read_bytes_min;
   const auto next = std::min(wanted, line_read_bytes_max);

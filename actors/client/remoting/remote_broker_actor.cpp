@@ -25,6 +25,7 @@ void tell(remote_pointer self, call what) {
 }
 
 void ask(remote_pointer self, call what, remote_calls::reader then) {
+  self->state.connection.sent(what.body.size() + what.records.size());
   self->send(self->state.line,
              frames_to_send{self->state.calls->ask(std::move(what), std::move(then))});
 }
@@ -281,12 +282,30 @@ constexpr auto for_brokers_only =
                     "replication needs the native protocol (client.protocol=CAFMQ)");
 };
 
+/// A silent broker is replaced in the routes, but a proxy behind a load balancer keeps its address.
+/// A connection with locks stays open: closing it would release them under a running listener.
+void watch_proxy(remote_pointer self) {
+  const auto due = self->state.connection.tick();
+  const auto has_locks = [](const auto& one) { return !one.second.locked.empty(); };
+  if (due == connection_watch::action::close
+      && std::ranges::none_of(self->state.consumers, has_locks))
+    return self->quit(caf::exit_reason::remote_link_unreachable);
+  if (due == connection_watch::action::send_heartbeat) // the proxy responds without the broker
+    ask(self, native_call(subscribe_routes{}), [](const command&) {});
+  self->delayed_send(self, connection_watch::interval, check_connection{});
+}
+
 void connect(remote_pointer self, remote_broker_parts parts) {
   auto& state = self->state;
   state.calls.emplace(parts.who, parse_endpoint(parts.address).proxied);
   state.line = parts.line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
   state.parts.emplace(std::move(parts));
   self->monitor(state.line);
+  self->set_down_handler([=](caf::down_msg& down) {
+    if (down.source == self->state.line.address()) return self->quit(std::move(down.reason));
+    remove_consumer(self, down.source);
+  });
+  if (!parse_endpoint(state.parts->address).proxied.value.empty()) watch_proxy(self);
   state.calls->log_in([self](std::vector<char> frame) {
     self->send(self->state.line, frames_to_send{std::move(frame)});
   });
@@ -295,7 +314,6 @@ void connect(remote_pointer self, remote_broker_parts parts) {
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
   make_safe(self);
   connect(self, std::move(parts));
-  self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
   self->delayed_send(self, between_looks, look_at_groups{});
   return {
     [=](const send_batch& letter) { return store(self, letter); },
@@ -341,7 +359,9 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     for_brokers_only<return_groups>,
     natively<pop_messages>(self),
     natively<settle_popped>(self),
+    [=](check_connection) { watch_proxy(self); },
     [=](const frames_received& news) {
+      self->state.connection.received();
       if (!self->state.calls->take(news, [=](const command& asked) { serve(self, asked); }))
         self->quit();
     },

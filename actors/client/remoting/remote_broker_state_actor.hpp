@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/client/remoting/connection_watch.hpp"
 #include "actors/client/remoting/remote_broker_actor.hpp"
 #include "actors/client/remoting/remote_controller_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
@@ -27,12 +28,11 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::look_at_groups)
 
 namespace cafmq::remote {
 
-using broker_inbox =
-  extended_handle<broker_handle, void(frames_received), void(look_at_groups), void(route_polled),
-                  relayed_reply(relay_call), settings_changed(change_settings),
-                  drain_status(get_drain_status), group_updated(configure_group),
-                  scheduled_page(list_scheduled), message_recalled(recall_in_topic),
-                  lane_report(describe_lanes), group_config(get_group_config)>;
+using broker_inbox = extended_handle<
+  broker_handle, void(frames_received), void(look_at_groups), void(route_polled),
+  relayed_reply(relay_call), settings_changed(change_settings), drain_status(get_drain_status),
+  group_updated(configure_group), scheduled_page(list_scheduled), message_recalled(recall_in_topic),
+  lane_report(describe_lanes), group_config(get_group_config), void(check_connection)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.
@@ -53,7 +53,8 @@ struct remote_broker_state {
   std::optional<remote_broker_parts> parts;
   std::optional<remote_calls> calls;
   line_handle line;
-  broker_name broker; ///< as the routes call it; empty: not known yet
+  connection_watch connection; ///< only to a proxy
+  broker_name broker;          ///< as the routes call it; empty: not known yet
   std::map<topic_name, topic_route> routes;
   std::map<group_name, member> consumers;
   std::map<group_name, producer_member_handle> producers;
@@ -91,6 +92,8 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
 caf::result<group_joined> join(remote_pointer self, const join_producer_group& letter);
 caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter);
 caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter);
+/// A consumer that was killed must not keep its queues, or the place of its successor.
+void remove_consumer(remote_pointer self, const caf::actor_addr& who);
 void release(remote_pointer self, const release_queues& letter);
 caf::result<locked_queues> lock(remote_pointer self, const lock_queues& request);
 void unlock(remote_pointer self, const unlock_queues& request);

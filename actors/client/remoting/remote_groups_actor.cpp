@@ -41,11 +41,15 @@ caf::result<group_joined> beat(remote_pointer self, const group_name& group) {
                                });
 }
 
+call goodbye(const remote_broker_state& state, const char* field, const group_name& group) {
+  return {request_code::unregister_client,
+          {{"clientID", state.parts->client.value}, {field, group.value}}};
+}
+
 caf::result<group_left> say_goodbye(remote_pointer self, const char* field,
                                     const group_name& group) {
-  const auto& client = self->state.parts->client;
   return ask_for<group_left>(
-    self, {request_code::unregister_client, {{"clientID", client.value}, {field, group.value}}},
+    self, goodbye(self->state, field, group),
     [](const command&) -> caf::expected<group_left> { return group_left{}; });
 }
 
@@ -63,6 +67,7 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
     return make_error(errc::already_member,
                       "this process already has a consumer of group " + letter.group.value
                         + ", and the remoting protocol allows only one per process");
+  if (!member.handle && sender) self->monitor(sender);
   member.letter = letter;
   member.handle = sender;
   member.is_assigned = false; // a consumer that returns to this link waits for an assignment
@@ -77,6 +82,10 @@ caf::result<group_joined> join(remote_pointer self, const join_producer_group& l
 
 caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter) {
   if (self->state.popping.erase(letter.group) > 0) return ask_natively(self, letter);
+  if (const auto known = self->state.consumers.find(letter.group);
+      known != self->state.consumers.end()
+      && known->second.handle != caf::actor_cast<group_member_handle>(self->current_sender()))
+    return group_left{}; // its join was refused
   self->state.consumers.erase(letter.group);
   return say_goodbye(self, "consumerGroup", letter.group);
 }
@@ -84,6 +93,14 @@ caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& l
 caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter) {
   self->state.producers.erase(letter.group);
   return say_goodbye(self, "producerGroup", letter.group);
+}
+
+void remove_consumer(remote_pointer self, const caf::actor_addr& who) {
+  std::erase_if(self->state.consumers, [&](const auto& one) {
+    if (one.second.handle.address() != who) return false;
+    ask(self, goodbye(self->state, "consumerGroup", one.first), [](const command&) {});
+    return true;
+  });
 }
 
 remote_broker_state::member* sharing_consumer(remote_pointer self, const group_name& group) {

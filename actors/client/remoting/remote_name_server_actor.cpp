@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/client/remoting/broker_endpoint.hpp"
+#include "actors/client/remoting/connection_watch.hpp"
 #include "actors/client/remoting/master_watch.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -50,10 +51,12 @@ struct name_server_state {
   master_watch masters;
   caf::weak_actor_ptr subscriber;
   routing mode = routing::extended;
+  connection_watch connection;
+  topic_name heartbeat_topic; ///< empty: the client waits for no route
 };
 
 using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again),
-                                     void(broker_connection_changed)>;
+                                     void(broker_connection_changed), void(check_connection)>;
 using server_pointer = server_inbox::stateful_pointer<name_server_state>;
 
 void send_call(server_pointer self, call what, remote_calls::reader then) {
@@ -128,11 +131,25 @@ void subscribe(server_pointer self, const subscribe_routes& wanted) {
   auto& state = self->state;
   state.subscriber = caf::actor_cast<caf::weak_actor_ptr>(self->current_sender());
   state.masters.keep_only(wanted.topics);
+  state.heartbeat_topic = wanted.topics.empty() ? topic_name{} : wanted.topics.front();
   if (state.mode != routing::extended || wanted.topics.empty()) return;
   send_call(self, native_call(wanted), [=](const command& answer) {
     if (code_of(remoting::error_in_native(answer)) == errc::not_supported)
       self->state.mode = routing::as_apache;
   });
+}
+
+/// A silent name server announces no new master. When this actor exits, the client uses the next.
+void watch_connection(server_pointer self) {
+  auto& state = self->state;
+  if (state.heartbeat_topic.value.empty()) state.connection.received();
+  const auto due = state.connection.tick();
+  if (due == connection_watch::action::close)
+    return self->quit(caf::exit_reason::remote_link_unreachable);
+  if (due == connection_watch::action::send_heartbeat)
+    send_call(self, {request_code::get_topic_route, {{"topic", state.heartbeat_topic.value}}},
+              [](const command&) {});
+  self->delayed_send(self, connection_watch::interval, check_connection{});
 }
 
 void take_announcement(server_pointer self, const command& request) {
@@ -190,6 +207,7 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
   self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
   self->monitor(self->state.line);
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
+  if (mode == routing::extended) watch_connection(self);
   return {
     [](const register_broker&) -> caf::result<broker_registered> {
       return make_error(errc::not_supported, "brokers use the native protocol");
@@ -205,7 +223,9 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
     [=](const poll_again& reminder) { poll_for_subscriber(self, reminder.topic); },
     [=](const describe_topics& query) { return find_topics(self, query); },
     [=](const get_cluster_info&) { return find_cluster(self); },
+    [=](check_connection) { watch_connection(self); },
     [=](const frames_received& news) {
+      self->state.connection.received();
       if (!self->state.calls->take(news, [=](const command& one) { take_announcement(self, one); }))
         self->quit();
     },
