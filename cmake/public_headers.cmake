@@ -8,6 +8,7 @@ set(public_headers
   runtime/admin/compacted_topic.hpp
   runtime/client/client.hpp
   runtime/client/client_callbacks.hpp
+  runtime/client/client_settings.hpp
   runtime/client/consumed_queue_state.hpp
   runtime/client/producer.hpp
   runtime/client/pull_consumer.hpp
@@ -28,6 +29,7 @@ set(public_headers
   messages/send_result.hpp
   messages/topic.hpp
   # for programs with an actor system of their own
+  runtime/client/actor_client.hpp
   actors/client/routing/client_actor.hpp
   actors/client/consumer/consumer_actor.hpp
   actors/client/producer/producer_actor.hpp

@@ -9,6 +9,7 @@
 #include <memory>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <openssl/crypto.h>
 #include <stdexcept>
 #include <unistd.h>
 
@@ -17,6 +18,7 @@
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/client/client_core.hpp"
+#include "runtime/client/outbox.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/remote_connector_actor.hpp"
 
@@ -86,10 +88,16 @@ std::vector<std::string> default_name_servers() {
   return servers;
 }
 
-client_core::client_core(client_config config, client_callbacks callbacks)
-    : config_(completed(std::move(config))), news_(std::move(callbacks)),
-      system_(make_actor_system({.scheduler_threads = 2, .log = news_.log()})) {
+client_core::client_core(client_config config, client_callbacks callbacks,
+                         caf::actor_system* borrowed)
+    : has_instance_name_(config.instance_name != "DEFAULT"), config_(completed(std::move(config))),
+      news_(std::move(callbacks)), system_(borrowed) {
   visit here;
+  // Otherwise exit() frees OpenSSL's state while the client's threads use it.
+  ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  if (system_ == nullptr)
+    system_ =
+      &own_system_.emplace(make_actor_system({.scheduler_threads = 2, .log = news_.log()})).get();
   if (!parse_ipv4(config_.client_ip, address_)) address_ = find_address();
   id_ = text_of(address_) + "@" + config_.instance_name;
   auto made = config_.protocol == client_protocol::native
@@ -102,12 +110,24 @@ client_core::client_core(client_config config, client_callbacks callbacks)
     log::warn("server-not-verified", "TLS encrypts, but servers are not verified: set "
                                      "tlsTrustCertPath to the authority of their certificates");
   }
-  routes_ = spawn_client(system(), config_, connector_, system_random(), news_.events(), {id_});
+  auto routing = config_;
+  routing.enable_trace = false; // producers and consumers trace
+  routes_ =
+    spawn_client(system(), std::move(routing), connector_, system_random(), news_.events(), {id_});
 }
 
 client_core::~client_core() {
   caf::anon_send_exit(routes_, caf::exit_reason::user_shutdown);
   caf::anon_send_exit(connector_, caf::exit_reason::user_shutdown);
+}
+
+client_handle client_core::routes() const { return has_forked() ? client_handle{} : routes_; }
+connector_handle client_core::connector() const {
+  return has_forked() ? connector_handle{} : connector_;
+}
+
+bool client_core::cannot_be_stopped() const {
+  return has_forked() || client_scope::is_in(client_scope::kind::selector);
 }
 
 client_id client_core::next_member_id() {
@@ -126,7 +146,9 @@ unique_key_source client_core::make_keys() {
 failure failure_of(const caf::error& why) { return {code_of(why), sentence(why)}; }
 
 client::client(client_config config, client_callbacks callbacks)
-    : core_(std::make_shared<client_core>(std::move(config), std::move(callbacks))) {}
+    : core_(new client_core{std::move(config), std::move(callbacks)}, [](const client_core* core) {
+        if (!core->cannot_be_stopped()) delete core;
+      }) {}
 client::~client() = default;
 client::client(client&&) noexcept = default;
 client& client::operator=(client&&) noexcept = default;

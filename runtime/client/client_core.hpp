@@ -3,6 +3,7 @@
 #include <atomic>
 #include <caf/error.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "actors/support/ports.hpp"
@@ -10,6 +11,7 @@
 #include "messages/client.hpp"
 #include "messages/codec/message_id.hpp"
 #include "runtime/client/news_delivery.hpp"
+#include "runtime/client/process_mark.hpp"
 #include "runtime/client/result.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -19,14 +21,23 @@ namespace cafmq {
 /// use.
 class client_core {
 public:
-  client_core(client_config config, client_callbacks callbacks);
+  /// `borrowed`: the application's actor system; null: the client has its own.
+  client_core(client_config config, client_callbacks callbacks,
+              caf::actor_system* borrowed = nullptr);
   ~client_core();
   client_core(const client_core&) = delete;
   client_core& operator=(const client_core&) = delete;
 
   caf::actor_system& system() { return *system_; }
-  const client_handle& routes() const { return routes_; }
-  const connector_handle& connector() const { return connector_; }
+  /// In the child of a `fork` these two are null, so that requests fail instead of waiting.
+  client_handle routes() const;
+  connector_handle connector() const;
+  bool has_forked() const { return process_.has_forked(); }
+  /// Whether waiting for the client's threads would never end: after `fork`, or when a queue
+  /// selector ends the program. Destructors then leak instead.
+  bool cannot_be_stopped() const;
+  /// False: the id is made of the process id and the start time.
+  bool has_instance_name() const { return has_instance_name_; }
   const client_config& config() const { return config_; }
   const std::string& id() const { return id_; }
   /// The client's IPv4 address, host order.
@@ -39,12 +50,15 @@ public:
   unique_key_source make_keys();
 
 private:
+  process_mark process_;
+  bool has_instance_name_;
   client_config config_;
   std::uint32_t address_ = 0;
   std::string id_;
   std::atomic<std::uint32_t> members_{0};
   news_delivery news_; // outlives the threads of the system
-  owned_actor_system system_;
+  std::optional<owned_actor_system> own_system_;
+  caf::actor_system* system_;
   connector_handle connector_;
   client_handle routes_;
 };

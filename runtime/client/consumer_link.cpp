@@ -4,8 +4,7 @@
 
 #include "actors/client/producer/message_encoder.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "config/config_check.hpp"
-#include "runtime/client/local_offsets_actor.hpp"
+#include "runtime/client/client_spawning.hpp"
 
 namespace cafmq {
 
@@ -35,30 +34,22 @@ result<done>
 consumer_link::start(std::function<void(shared_batch_ptr)> listen,
                      std::function<std::vector<returned_part>(const message_queue&)> recall,
                      std::function<void()> look) {
-  if (auto named = check_name(group_name{config_.consumer_group}); !named)
-    return failure_of(named.error());
-  if (const auto wrong = wrong_setting(config_))
-    return failure{errc::invalid_parameter, "consumer: " + *wrong};
-  visit here;
-  if (config_.model == message_model::broadcasting)
-    local_offsets_ = spawn_local_offsets(core_->system(), config_.offset_store_dir);
-  auto spawned = spawn_consumer(core_->system(),
-                                {.config = config_,
-                                 .client = core_->routes(),
-                                 .id = id_,
-                                 .subscriptions = subscriptions_,
-                                 .listener = {},
-                                 .listen = std::move(listen),
-                                 .recall = std::move(recall),
-                                 .look = std::move(look),
-                                 .local_offsets = local_offsets_,
-                                 .tell = core_->news().events(),
-                                 .clock = system_wall_clock(),
-                                 .heartbeat_interval = core_->config().heartbeat_broker_interval,
-                                 .request_limit = core_->config().mq_client_api_timeout});
+  if (core_->has_forked()) return failure_of(fork_error());
+  consumer_parts parts;
+  parts.config = config_;
+  parts.id = id_;
+  parts.subscriptions = subscriptions_;
+  parts.listen = std::move(listen);
+  parts.recall = std::move(recall);
+  parts.look = std::move(look);
+  auto spawned = start_consumer(*core_, std::move(parts));
   if (!spawned) return failure_of(spawned.error());
   actor_ = std::move(*spawned);
   return done{};
+}
+
+void consumer_link::suspend(bool suspended) {
+  if (actor_ && !core_->has_forked()) caf::anon_send(actor_, suspend_consuming{suspended});
 }
 
 std::int32_t consumer_link::close() {
@@ -73,8 +64,6 @@ std::int32_t consumer_link::close() {
       caf::anon_send_exit(actor_, caf::exit_reason::kill);
     actor_ = nullptr;
   }
-  if (local_offsets_) caf::anon_send_exit(local_offsets_, caf::exit_reason::user_shutdown);
-  local_offsets_ = nullptr;
   return running;
 }
 
@@ -88,28 +77,22 @@ std::vector<consumed_queue_state> consumer_link::queues() {
 }
 
 std::string consumer_link::problem() {
+  if (core_->has_forked()) return sentence(fork_error());
   auto status = ask<consumer_status>(get_consumer_status{});
   return status ? std::move(status->problem) : std::string{};
 }
 
 result<std::vector<message_queue>> consumer_link::message_queues(const std::string& topic) {
   if (auto named = check_name(topic_name{topic}); !named) return failure_of(named.error());
-  result<std::vector<message_queue>> answer = failure{};
-  visit here;
-  caf::scoped_actor self{core_->system()};
-  self
-    ->request(core_->routes(), core_->config().mq_client_api_timeout + answer_grace,
-              get_topic_route{{topic}})
-    .receive(
-      [&](const topic_route& route) {
-        std::vector<message_queue> queues;
-        for (const auto& part : route.queues)
-          for (std::int32_t i = 0; (part.perm & permission::read) != 0 && i < part.read_queues; ++i)
-            queues.push_back({{topic}, part.broker, {i}});
-        answer = std::move(queues);
-      },
-      [&](const caf::error& why) { answer = failure_of(why); });
-  return answer;
+  const auto route =
+    request_and_wait(*core_, core_->routes(), core_->config().mq_client_api_timeout + answer_grace,
+                     get_topic_route{{topic}});
+  if (!route) return route.error();
+  std::vector<message_queue> queues;
+  for (const auto& part : route->queues)
+    for (std::int32_t i = 0; (part.perm & permission::read) != 0 && i < part.read_queues; ++i)
+      queues.push_back({{topic}, part.broker, {i}});
+  return queues;
 }
 
 } // namespace cafmq

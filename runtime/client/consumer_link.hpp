@@ -1,7 +1,6 @@
 #pragma once
 
 #include <caf/error.hpp>
-#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <memory>
 #include <string>
@@ -9,7 +8,7 @@
 
 #include "actors/client/consumer/consumer_actor.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/client/client_core.hpp"
+#include "runtime/client/blocking_request.hpp"
 #include "runtime/client/consumed_queue_state.hpp"
 
 namespace cafmq {
@@ -42,8 +41,7 @@ public:
   const std::shared_ptr<client_core>& core() const { return core_; }
   bool started() const { return static_cast<bool>(actor_); }
   bool has_subscriptions() const { return !subscriptions_.empty(); }
-  /// The actor, for notices.
-  const consumer_handle& actor() const { return actor_; }
+  void suspend(bool suspended);
 
   /// Puts a question to the actor. Failures: client_closed before the start and after the end,
   /// request_timeout, and those of the answer.
@@ -63,21 +61,14 @@ public:
 private:
   template <class Reply, class Request>
   result<Reply> ask(const Request& request, std::chrono::milliseconds limit) {
-    result<Reply> answer = failure{errc::client_closed, "the consumer is not running"};
-    if (!actor_) return answer;
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(actor_, limit, request)
-      .receive([&](const Reply& reply) { answer = reply; },
-               [&](const caf::error& why) { answer = failure_of(why); });
-    return answer;
+    if (!actor_) return failure{errc::client_closed, "the consumer is not running"};
+    return request_and_wait(*core_, actor_, limit, request);
   }
 
   std::shared_ptr<client_core> core_;
   consumer_config config_;
   client_id id_;
   std::vector<subscription> subscriptions_;
-  local_offset_handle local_offsets_;
   consumer_handle actor_;
 };
 

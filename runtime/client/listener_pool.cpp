@@ -290,6 +290,11 @@ std::vector<returned_part> listener_pool::recall(const message_queue& queue) {
   return line_.recall(queue);
 }
 
+bool listener_pool::runs_this_thread() {
+  std::lock_guard lock{mutex_};
+  return std::ranges::count(threads_, std::this_thread::get_id(), &std::thread::get_id) > 0;
+}
+
 void listener_pool::stop() {
   {
     std::lock_guard lock{mutex_};

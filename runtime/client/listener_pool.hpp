@@ -57,6 +57,7 @@ public:
   std::vector<returned_part> recall(const message_queue& queue);
   /// No further call is begun; what waits is forgotten.
   void stop();
+  bool runs_this_thread();
 
 private:
   /// How long work waits for the threads that are busy before another one helps.

@@ -4,11 +4,15 @@
 #include <caf/actor_system.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <cerrno>
 #include <cstdlib>
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
@@ -25,7 +29,8 @@ struct local_offsets_state {
 };
 using local_offsets_pointer = local_offset_handle::stateful_pointer<local_offsets_state>;
 
-fs::path default_directory() {
+fs::path directory_or_default(const std::string& given) {
+  if (!given.empty()) return given;
   const char* home = std::getenv("HOME");
   return fs::path{home != nullptr && *home != '\0' ? home : "."} / ".cafmq_offsets";
 }
@@ -74,17 +79,15 @@ caf::result<local_offsets_saved> save(const fs::path& file,
   return local_offsets_saved{};
 }
 
-local_offset_handle::behavior_type local_offsets_actor(local_offsets_pointer self,
-                                                       const std::string& given) {
+local_offset_handle::behavior_type
+local_offsets_actor(local_offsets_pointer self, const std::string& given, const std::string& name) {
   make_safe(self);
-  fs::path directory = given.empty() ? default_directory() : fs::path{given};
+  const auto file = [name, directory = directory_or_default(given)](const auto& request) {
+    return file_of(directory, request.group, name.empty() ? request.client : client_id{name});
+  };
   return {
-    [=](const load_local_offsets& what) {
-      return load(file_of(directory, what.group, what.client));
-    },
-    [=](const save_local_offsets& what) {
-      return save(file_of(directory, what.group, what.client), what.positions);
-    },
+    [=](const load_local_offsets& what) { return load(file(what)); },
+    [=](const save_local_offsets& what) { return save(file(what), what.positions); },
   };
 }
 
@@ -119,8 +122,33 @@ caf::expected<std::vector<consumed_position>> parse_offsets(const std::string& t
   return positions;
 }
 
-local_offset_handle spawn_local_offsets(caf::actor_system& system, const std::string& directory) {
-  return system.spawn<caf::detached>(local_offsets_actor, directory);
+local_offset_handle spawn_local_offsets(caf::actor_system& system, const std::string& directory,
+                                        const std::string& name) {
+  return system.spawn<caf::detached>(local_offsets_actor, directory, name);
+}
+
+offset_slot::offset_slot(const std::string& directory, const group_name& group) {
+  const auto folder = directory_or_default(directory) / component(group.value);
+  std::error_code ignored; // opening fails then
+  fs::create_directories(folder, ignored);
+  int problem = EWOULDBLOCK;
+  for (int number = 1; problem == EWOULDBLOCK; ++number) {
+    name_ = "DEFAULT-" + std::to_string(number);
+    lock_ = ::open((folder / (name_ + ".lock")).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    if (lock_ >= 0 && ::flock(lock_, LOCK_EX | LOCK_NB) == 0) return;
+    problem = errno;
+    if (lock_ >= 0) ::close(lock_);
+  }
+  lock_ = -1;
+  name_.clear();
+  log::warn("local-offsets-lost", "cannot lock the broadcasting offsets in ", folder.string(), ": ",
+            std::generic_category().message(problem));
+}
+
+offset_slot::~offset_slot() {
+  if (lock_ < 0) return;
+  ::flock(lock_, LOCK_UN); // the child of a fork may share the descriptor
+  ::close(lock_);
 }
 
 } // namespace cafmq

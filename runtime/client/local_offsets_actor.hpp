@@ -13,8 +13,26 @@ namespace cafmq {
 
 /// Keeps the offsets of broadcasting consumers in `directory/<group>/<client id>.json`; an empty
 /// directory is ~/.cafmq_offsets. A file is replaced as a whole, so a crash leaves the old or the
-/// new one. Detached: it owns files.
-local_offset_handle spawn_local_offsets(caf::actor_system& system, const std::string& directory);
+/// new one. Detached: it owns files. A `name` takes the place of the client id.
+local_offset_handle spawn_local_offsets(caf::actor_system& system, const std::string& directory,
+                                        const std::string& name = {});
+
+/// A name for the offsets of a consumer without an instance name: the first of DEFAULT-1, DEFAULT-2
+/// and so on that no running member of its group has locked. A crash releases the lock, too.
+class offset_slot {
+public:
+  offset_slot(const std::string& directory, const group_name& group);
+  ~offset_slot();
+  offset_slot(const offset_slot&) = delete;
+  offset_slot& operator=(const offset_slot&) = delete;
+
+  /// Empty if no lock can be taken in the directory.
+  const std::string& name() const { return name_; }
+
+private:
+  int lock_ = -1;
+  std::string name_;
+};
 
 /// The file's text, and back. Error: store_corrupt.
 std::string offsets_text(const std::vector<consumed_position>& positions);

@@ -112,41 +112,47 @@ message_trace::of_consumed(const std::shared_ptr<client_core>& core, const std::
                 [](std::span<const received_message>) { return consume_status::success; });
 }
 
+std::function<void(consume_status)>
+message_trace::consuming(std::span<const received_message> messages) {
+  std::vector<trace_record> records;
+  const auto request = next_request(group_);
+  const auto begun = clock_();
+  for (const auto& one : messages) {
+    trace_record record;
+    record.kind = trace_kind::begun;
+    record.at = begun;
+    record.group = group_;
+    record.request = request;
+    record.message = one.msg_id();
+    record.retries = one.reconsume_times();
+    record.keys = one.keys();
+    record.client_host = host_;
+    record.trace_id = one.trace_id();
+    records.push_back(std::move(record));
+  }
+  write(records);
+  return
+    [self = shared_from_this(), begun, open = std::move(records)](consume_status status) mutable {
+      for (auto& record : open) {
+        record.kind = trace_kind::consumed;
+        record.at = self->clock_();
+        record.cost_ms = record.at - begun;
+        record.is_success = status == consume_status::success;
+      }
+      self->write(open);
+    };
+}
+
 message_trace::listener message_trace::traced(std::shared_ptr<message_trace> trace, listener work) {
   return
     [trace = std::move(trace), work = std::move(work)](std::span<const received_message> messages) {
-      std::vector<trace_record> records;
-      const auto request = next_request(trace->group_);
-      const auto begun = trace->clock_();
-      for (const auto& one : messages) {
-        trace_record record;
-        record.kind = trace_kind::begun;
-        record.at = begun;
-        record.group = trace->group_;
-        record.request = request;
-        record.message = one.msg_id();
-        record.retries = one.reconsume_times();
-        record.keys = one.keys();
-        record.client_host = trace->host_;
-        record.trace_id = one.trace_id();
-        records.push_back(std::move(record));
-      }
-      trace->write(records);
-      const auto end = [&](bool is_success) {
-        for (auto& record : records) {
-          record.kind = trace_kind::consumed;
-          record.at = trace->clock_();
-          record.cost_ms = record.at - begun;
-          record.is_success = is_success;
-        }
-        trace->write(records);
-      };
+      const auto end = trace->consuming(messages);
       try {
         auto outcome = work(messages);
-        end(outcome.status == consume_status::success);
+        end(outcome.status);
         return outcome;
       } catch (...) {
-        end(false);
+        end(consume_status::reconsume_later);
         throw;
       }
     };

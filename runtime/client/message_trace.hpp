@@ -26,6 +26,9 @@ public:
   /// A program has decided about a transaction.
   void ended(const message& half, const transaction_result& how);
 
+  /// A listener is about to get messages. Call what it returns with the outcome.
+  std::function<void(consume_status)> consuming(std::span<const received_message> messages);
+
   using listener = std::function<consume_outcome(std::span<const received_message>)>;
   /// The same listener, traced.
   static listener traced(std::shared_ptr<message_trace> trace, listener work);

@@ -10,12 +10,9 @@ constexpr std::size_t runs_searched = 8;
 } // namespace
 
 outbox::put_result outbox::await_room(std::unique_lock<std::mutex>& lock, const outgoing& send) {
-  auto has_room = [&] {
-    return shut_ || messages_ == 0
-           || (messages_ + send.count <= limits_.messages_max && bytes_ < limits_.bytes_max);
-  };
+  auto has_room = [&] { return shut_ || budget_.has_room(send.count); };
   if (send.holds_room && !has_room() && !client_scope::is_active()) {
-    if (!limits_.block_when_full) return put_result::full;
+    if (!blocks_) return put_result::full;
     room_.wait(lock, has_room);
   }
   return shut_ ? put_result::shut : put_result::left;
@@ -42,17 +39,16 @@ void outbox::release(std::int64_t messages, std::int64_t bytes) {
   bool tell = false;
   {
     std::lock_guard lock{mutex_};
-    messages_ -= messages;
-    bytes_ -= bytes;
+    budget_.release(messages, bytes);
     // Held-back senders go on when a good part is free, not one by one.
-    tell = messages_ <= limits_.messages_max / 2 && bytes_ <= limits_.bytes_max / 2;
+    tell = budget_.is_half_free();
   }
   if (tell) room_.notify_all();
 }
 
 void outbox::await_empty() {
   std::unique_lock lock{mutex_};
-  room_.wait(lock, [&] { return messages_ == 0; });
+  room_.wait(lock, [&] { return budget_.messages == 0; });
 }
 
 void outbox::shut() {

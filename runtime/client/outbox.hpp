@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/client/producer/outgoing.hpp"
+#include "actors/client/producer/send_budget.hpp"
 
 namespace cafmq {
 
@@ -24,7 +25,9 @@ public:
   enum class put_result { left, full, shut };
 
   /// `wake` tells the actor to take what is here; it is called without a lock.
-  outbox(limits bounds, std::function<void()> wake) : limits_(bounds), wake_(std::move(wake)) {}
+  outbox(limits bounds, std::function<void()> wake)
+      : blocks_(bounds.block_when_full),
+        wake_(std::move(wake)), budget_{bounds.messages_max, bounds.bytes_max} {}
 
   /// Leaves a send; `encode(drafts)` appends its records, one call at a time. One that holds room
   /// waits for it, or is refused with `full`, unless a `client_scope` says that this thread must
@@ -44,7 +47,7 @@ private:
   put_result await_room(std::unique_lock<std::mutex>& lock, const outgoing& send);
   outgoing_run& run_of(const topic_name& topic);
 
-  const limits limits_;
+  const bool blocks_;
   const std::function<void()> wake_;
   std::mutex mutex_;
   std::condition_variable room_;
@@ -52,8 +55,7 @@ private:
   std::size_t last_run_bytes_ = 0; // the next run is likely to get as large
   bool woken_ = false;
   bool shut_ = false;
-  std::int64_t messages_ = 0; // that hold room
-  std::int64_t bytes_ = 0;
+  send_budget budget_; // of the sends that hold room
 };
 
 /// While one lives, its thread runs a function of the program for the client, and must not wait for
@@ -93,10 +95,7 @@ outbox::put_result outbox::put(const topic_name& topic, outgoing& send, Encode e
     auto before = run.drafts.size();
     encode(run.drafts);
     send.bytes = static_cast<std::uint32_t>(run.drafts.size() - before);
-    if (send.holds_room) {
-      messages_ += send.count;
-      bytes_ += send.bytes;
-    }
+    if (send.holds_room) budget_.add(send.count, send.bytes);
     run.sends.push_back(std::move(send));
     tell = !std::exchange(woken_, true);
   }

@@ -1,9 +1,6 @@
 #include "runtime/client/producer.hpp"
 
 #include <atomic>
-#include <caf/io/middleman.hpp>
-#include <caf/io/network/multiplexer.hpp>
-#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <chrono>
 #include <optional>
@@ -11,10 +8,10 @@
 #include <utility>
 
 #include "actors/client/producer/open_requests.hpp"
-#include "actors/client/producer/producer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/client/client_core.hpp"
+#include "runtime/client/blocking_request.hpp"
+#include "runtime/client/client_spawning.hpp"
 #include "runtime/client/message_trace.hpp"
 #include "runtime/client/one_shot_event.hpp"
 #include "runtime/client/outbox.hpp"
@@ -131,30 +128,24 @@ public:
         outbox_(std::make_shared<outbox>(limits_of(config),
                                          [this] { caf::anon_send(actor_, drain_outbox{}); })),
         outcomes_(std::make_shared<outcome_delivery>(outbox_, core_->news().log())) {
-    visit here;
-    actor_ = spawn_producer(
-      core_->system(), {.config = config,
-                        .client = core_->routes(),
-                        .id = core_->next_member_id(),
-                        .encoder = {config, core_->address(), core_->make_keys()},
-                        .clock = clock_,
-                        .random = system_random(),
-                        .heartbeat_interval = core_->config().heartbeat_broker_interval,
-                        .outbox = {[box = outbox_] { return box->take(); },
-                                   [to = outcomes_](std::int64_t messages, std::int64_t bytes) {
-                                     to->settle(messages, bytes);
-                                   }},
-                        .transactions = {[desk = transactions_] { return desk->take(); },
-                                         [desk = transactions_,
-                                          to = outcomes_](const transaction_question& question) {
-                                           to->call([=] { desk->answer(question); });
-                                         }},
-                        .tell = core_->news().events(),
-                        .home = &core_->system().middleman().backend()});
+    if (core_->has_forked()) return;
+    outbox_port sends{
+      [box = outbox_] { return box->take(); },
+      [to = outcomes_](std::int64_t messages, std::int64_t bytes) { to->settle(messages, bytes); }};
+    transaction_port endings{
+      [desk = transactions_] { return desk->take(); },
+      [desk = transactions_, to = outcomes_](const transaction_question& question) {
+        to->call([=] { desk->answer(question); });
+      }};
+    actor_ = start_producer(*core_, config, {}, std::move(sends), std::move(endings));
     transactions_->open(actor_);
   }
 
   ~inside() { close(); }
+
+  static void destroy(const inside* one) {
+    if (!one->core_->cannot_be_stopped()) delete one;
+  }
 
   void trace(std::shared_ptr<message_trace> to) { trace_ = std::move(to); }
 
@@ -196,20 +187,23 @@ public:
                                        .holds_room = true,
                                        .choice = std::move(choice),
                                        .done = std::move(done)})) {
-      log::redirection lines{core_->news().log()};
+      log::redirection lines{core_->has_forked() ? nullptr : core_->news().log()};
       outcome_delivery::run<T>(callback, failure_of(refused));
     }
   }
 
   result<received_message> request(const message& m, std::chrono::milliseconds timeout) {
     if (is_in_selector()) return would_wait_for_itself("request");
-    result<received_message> answer = failure{errc::request_timeout, "the producer has stopped"};
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(actor_, timeout + answer_grace, send_request{m, timeout, {}})
-      .receive([&](const received_reply& reply) { answer = reply.message(); },
-               [&](const caf::error& why) { answer = failure_of(why); });
-    return answer;
+    const auto reply =
+      request_and_wait(*core_, actor_, timeout + answer_grace, send_request{m, timeout, {}});
+    if (!reply) return reply.error();
+    return reply->message();
+  }
+
+  result<done> recall(const recall_delayed& wanted) {
+    if (is_in_selector()) return would_wait_for_itself("recall");
+    return as_done(
+      request_and_wait(*core_, actor_, config_.send_msg_timeout + answer_grace, wanted));
   }
 
   result<transaction_result> send_in_transaction(const message& m, const local_transaction& local) {
@@ -235,6 +229,7 @@ public:
   }
 
   void answer_checks(transaction_check check) {
+    if (core_->has_forked()) return;
     if (transactions_->set_check(std::move(check))) caf::anon_send(actor_, cafmq::answer_checks{});
   }
 
@@ -254,38 +249,30 @@ public:
   result<std::vector<message_queue>> queues(const std::string& topic) {
     if (is_in_selector()) return would_wait_for_itself("message_queues");
     if (auto named = check_name(topic_name{topic}); !named) return failure_of(named.error());
-    result<std::vector<message_queue>> answer =
-      failure{errc::request_timeout, "no name server has returned a route for topic " + topic};
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(actor_, core_->config().mq_client_api_timeout, get_writable_queues{{topic}})
-      .receive([&](const writable_queues& found) { answer = found.queues; },
-               [&](const caf::error& why) {
-                 if (code_of(why) != errc::request_timeout) answer = failure_of(why);
-               });
-    return answer;
+    const auto found = request_and_wait(*core_, actor_, core_->config().mq_client_api_timeout,
+                                        get_writable_queues{{topic}});
+    if (found) return found->queues;
+    if (found.code() != errc::request_timeout) return found.error();
+    return failure{errc::request_timeout, "no name server has returned a route for topic " + topic};
   }
 
   void flush() {
-    if (client_scope::is_active()) return;
+    if (client_scope::is_active() || core_->has_forked()) return;
     outbox_->await_empty();
     transactions_->await_empty();
   }
 
   void close() {
-    if (closed_.exchange(true)) return;
+    if (core_->has_forked() || closed_.exchange(true)) return;
     outbox_->shut();
     if (client_scope::is_active()) {
       transactions_->close();
       return caf::anon_send(actor_, close_producer{});
     }
     outbox_->await_empty(); // while the broker makes progress, that can exceed sendMsgTimeout
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(actor_, config_.send_msg_timeout + std::chrono::seconds{2}, close_producer{})
-      .receive(
-        [](const producer_closed&) {},
-        [&](const caf::error&) { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); });
+    if (!request_and_wait(*core_, actor_, config_.send_msg_timeout + std::chrono::seconds{2},
+                          close_producer{}))
+      caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown);
     transactions_->close();
     outcomes_->finish();
   }
@@ -302,6 +289,7 @@ private:
   /// Leaves a send in the outbox; an error when it was not taken, `send.done` is not called then.
   template <class Content>
   caf::error leave(const caf::expected<Content>& content, outgoing send) {
+    if (core_->has_forked()) return fork_error();
     if (!content) return content.error();
     send.count = static_cast<std::int32_t>(content->count());
     send.wait_store = content->first().wait_store();
@@ -328,20 +316,19 @@ private:
   message_encoder encoder_; // appends under the lock of the outbox
   std::shared_ptr<outbox> outbox_;
   std::shared_ptr<outcome_delivery> outcomes_;
-  producer_handle actor_;
+  message_producer actor_;
   const std::shared_ptr<transaction_desk> transactions_ = std::make_shared<transaction_desk>();
   std::shared_ptr<message_trace> trace_; // null: nothing is traced
   std::atomic<bool> closed_{false};
   lone_waiter lone_;
 };
 
-producer::producer(const client& client, producer_config config)
-    : inside_(std::make_shared<inside>(client.core(), config)) {
+producer::producer(const client& client, producer_config config) : producer(client.core(), config) {
   if (client.core()->config().enable_trace)
     inside_->trace(std::make_shared<message_trace>(client.core(), config.producer_group));
 }
 producer::producer(const std::shared_ptr<client_core>& core, const producer_config& config)
-    : inside_(std::make_shared<inside>(core, config)) {}
+    : inside_(new inside{core, config}, inside::destroy) {}
 producer::~producer() = default;
 producer::producer(producer&&) noexcept = default;
 producer& producer::operator=(producer&&) noexcept = default;
@@ -402,6 +389,10 @@ result<send_result> producer::reply(const received_message& request, std::string
   const auto answer = answer_to(request, std::move(body));
   if (!answer) return failure_of(answer.error());
   return send(*answer, queue_of_answer(request, *answer));
+}
+
+result<done> producer::recall(const message_queue& queue, const std::string& msg_id) {
+  return inside_->recall({queue, msg_id});
 }
 
 result<transaction_result> producer::send_in_transaction(const message& m,

@@ -37,7 +37,8 @@ struct transaction_result {
 ///     cafmq::client client;
 ///     cafmq::producer producer{client, {.producer_group = "shop"}};
 ///     auto sent = producer.send({{"orders"}, "a body"});
-///     if (!sent) std::cerr << sent.sentence() << '\n';
+///     if (!sent) std::cerr << sent.message() << '\n';
+///     const bool is_safe = sent && sent->status() == cafmq::send_status::send_ok;
 class producer {
 public:
   using send_callback = std::function<void(result<send_result>)>;
@@ -84,6 +85,11 @@ public:
   /// Answers a request that this program has consumed. Failures: as `send`; invalid_parameter, when
   /// the message is no request.
   result<send_result> reply(const received_message& request, std::string body);
+
+  /// Recalls a message with a timer, by the queue and id of its `send_result`. Failures:
+  /// message_not_found, broker_not_exist, request_timeout; invalid_parameter, when it is due within
+  /// a second.
+  result<done> recall(const message_queue& queue, const std::string& msg_id);
 
   /// What a transaction is in the program: a change in its database, say. `id` is the message's.
   using local_transaction = std::function<transaction_state(const std::string& id)>;

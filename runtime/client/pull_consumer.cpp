@@ -43,11 +43,18 @@ public:
     closed_ = true;
   }
 
+  void wake() {
+    std::lock_guard lock{mutex_};
+    is_woken_ = true;
+    news_.notify_all();
+  }
+
   std::optional<polled_messages> take(std::chrono::steady_clock::time_point deadline) {
     std::unique_lock lock{mutex_};
     shared_batch_ptr next;
-    if (!news_.wait_until(lock, deadline, [&] { return (next = line_.front()) != nullptr; }))
-      return std::nullopt;
+    news_.wait_until(lock, deadline,
+                     [&] { return is_woken_ || (next = line_.front()) != nullptr; });
+    if (std::exchange(is_woken_, false) || !next) return std::nullopt;
     auto all = next->claim(next->batch().count);
     return polled_messages{std::move(next), all};
   }
@@ -63,6 +70,7 @@ private:
   std::condition_variable news_;
   work_line line_;
   bool closed_ = false;
+  bool is_woken_ = false;
 };
 
 } // namespace
@@ -76,6 +84,7 @@ public:
   ~inside() { close(false); }
 
   result<done> start() {
+    if (link.core()->has_forked()) return failure_of(fork_error());
     if (closed) return failure{errc::client_closed, "the consumer was closed"};
     if (link.started()) return done{};
     return link.start([shelf = shelf](shared_batch_ptr batch) { shelf->put(std::move(batch)); },
@@ -126,16 +135,14 @@ public:
   }
 
   void close(bool consumed) {
-    if (std::exchange(closed, true)) return;
+    if (link.core()->has_forked() || std::exchange(closed, true)) return;
     settle_polled(consumed);
     shelf->close();
     link.close();
   }
 
-  template <class T>
-  static result<done> as_done(const result<T>& answer) {
-    if (answer) return done{};
-    return answer.error();
+  void wakeup() {
+    if (!link.core()->has_forked()) shelf->wake();
   }
 
   consumer_link link;
@@ -143,7 +150,7 @@ public:
 private:
   /// What the last poll returned is consumed, or has not been.
   void settle_polled(bool consumed) {
-    if (polled) polled->settle(consumed);
+    if (polled && !link.core()->has_forked()) polled->settle(consumed);
     polled.reset();
   }
 
@@ -155,9 +162,15 @@ private:
 
 pull_consumer::pull_consumer(const client& client, consumer_config config)
     : inside_(std::make_unique<inside>(client.core(), std::move(config))) {}
-pull_consumer::~pull_consumer() = default;
+pull_consumer::~pull_consumer() {
+  if (inside_ && inside_->link.core()->cannot_be_stopped()) abandon(inside_);
+}
 pull_consumer::pull_consumer(pull_consumer&&) noexcept = default;
-pull_consumer& pull_consumer::operator=(pull_consumer&&) noexcept = default;
+pull_consumer& pull_consumer::operator=(pull_consumer&& other) noexcept {
+  pull_consumer former{std::move(other)};
+  inside_.swap(former.inside_);
+  return *this;
+}
 
 result<done> pull_consumer::subscribe(const std::string& topic, const std::string& expression,
                                       expression_type type) {
@@ -172,10 +185,12 @@ result<std::vector<received_message>> pull_consumer::poll(std::chrono::milliseco
   return inside_->poll(timeout);
 }
 
+void pull_consumer::wakeup() { inside_->wakeup(); }
+
 result<done> pull_consumer::commit() { return inside_->commit(); }
 
 result<done> pull_consumer::commit(const message_queue& queue, std::int64_t offset) {
-  return inside::as_done(inside_->link.ask<offsets_committed>(commit_position{queue, {offset}}));
+  return as_done(inside_->link.ask<offsets_committed>(commit_position{queue, {offset}}));
 }
 
 result<done> pull_consumer::seek(const message_queue& queue, std::int64_t offset) {
@@ -207,13 +222,9 @@ result<std::vector<message_queue>> pull_consumer::message_queues(const std::stri
   return inside_->link.message_queues(topic);
 }
 
-void pull_consumer::suspend() {
-  if (inside_->link.started()) caf::anon_send(inside_->link.actor(), suspend_consuming{true});
-}
+void pull_consumer::suspend() { inside_->link.suspend(true); }
 
-void pull_consumer::resume() {
-  if (inside_->link.started()) caf::anon_send(inside_->link.actor(), suspend_consuming{false});
-}
+void pull_consumer::resume() { inside_->link.suspend(false); }
 
 std::vector<consumed_queue_state> pull_consumer::queues() const { return inside_->link.queues(); }
 

@@ -45,6 +45,9 @@ public:
   /// Failures: invalid_parameter (neither subscribed nor assigned), client_closed.
   result<std::vector<received_message>>
   poll(std::chrono::milliseconds timeout = std::chrono::seconds{5});
+  /// Makes the poll that waits now, or else the next one, return without messages. Any thread may
+  /// call it, but no signal handler.
+  void wakeup();
 
   // What follows needs a consumer that runs: before its first poll or assignment it fails with
   // client_closed.

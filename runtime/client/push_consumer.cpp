@@ -44,6 +44,7 @@ public:
   }
 
   std::int32_t close() {
+    if (link.core()->has_forked()) return 0;
     auto running = link.close();
     if (pool) pool->stop();
     return running;
@@ -58,9 +59,21 @@ public:
 
 push_consumer::push_consumer(const client& client, consumer_config config)
     : inside_(std::make_unique<inside>(client.core(), std::move(config))) {}
-push_consumer::~push_consumer() = default;
+push_consumer::~push_consumer() {
+  if (!inside_) return;
+  if (inside_->link.core()->cannot_be_stopped()) {
+    abandon(inside_);
+  } else if (inside_->pool && inside_->pool->runs_this_thread()) { // a listener has called exit()
+    inside_->close();
+    abandon(inside_);
+  }
+}
 push_consumer::push_consumer(push_consumer&&) noexcept = default;
-push_consumer& push_consumer::operator=(push_consumer&&) noexcept = default;
+push_consumer& push_consumer::operator=(push_consumer&& other) noexcept {
+  push_consumer former{std::move(other)};
+  inside_.swap(former.inside_);
+  return *this;
+}
 
 result<done> push_consumer::subscribe(const std::string& topic, const std::string& expression,
                                       expression_type type) {
@@ -76,13 +89,9 @@ void push_consumer::on_message(listener consume) {
 
 result<done> push_consumer::start() { return inside_->start(); }
 
-void push_consumer::suspend() {
-  if (inside_->link.started()) caf::anon_send(inside_->link.actor(), suspend_consuming{true});
-}
+void push_consumer::suspend() { inside_->link.suspend(true); }
 
-void push_consumer::resume() {
-  if (inside_->link.started()) caf::anon_send(inside_->link.actor(), suspend_consuming{false});
-}
+void push_consumer::resume() { inside_->link.suspend(false); }
 
 std::vector<consumed_queue_state> push_consumer::queues() const { return inside_->link.queues(); }
 

@@ -1,18 +1,16 @@
 #include "runtime/client/simple_consumer.hpp"
 
 #include <algorithm>
-#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <map>
 #include <mutex>
 #include <utility>
 
 #include "actors/client/producer/message_encoder.hpp"
-#include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
-#include "runtime/client/client_core.hpp"
+#include "runtime/client/blocking_request.hpp"
+#include "runtime/client/client_spawning.hpp"
 #include "runtime/client/message_trace.hpp"
 
 namespace cafmq {
@@ -27,6 +25,7 @@ public:
 
   result<done> subscribe(const std::string& topic, const std::string& expression,
                          expression_type type) {
+    if (core_->has_forked()) return failure_of(fork_error());
     std::lock_guard lock{mutex_};
     if (actor_)
       return failure{
@@ -41,21 +40,13 @@ public:
   }
 
   result<simple_consumer_handle> start() {
+    if (core_->has_forked()) return failure_of(fork_error());
     std::lock_guard lock{mutex_};
     if (is_closed_) return failure{errc::client_closed, "the consumer was closed"};
     if (actor_) return actor_;
     if (subscriptions_.empty())
       return failure{errc::invalid_parameter, "subscribe to a topic before the first receive"};
-    if (auto named = check_name(group_name{config_.consumer_group}); !named)
-      return failure_of(named.error());
-    visit here;
-    auto spawned = spawn_simple_consumer(
-      core_->system(), {.config = config_,
-                        .client = core_->routes(),
-                        .id = id_,
-                        .subscriptions = subscriptions_,
-                        .heartbeat_interval = core_->config().heartbeat_broker_interval,
-                        .request_limit = core_->config().mq_client_api_timeout});
+    auto spawned = start_simple_consumer(*core_, config_, id_, subscriptions_);
     if (!spawned) return failure_of(spawned.error());
     actor_ = std::move(*spawned);
     return actor_;
@@ -65,13 +56,7 @@ public:
   result<Reply> ask(const Request& request, std::chrono::milliseconds limit) {
     const auto actor = start();
     if (!actor) return actor.error();
-    result<Reply> answer = failure{errc::client_closed, "the consumer was closed"};
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(*actor, limit, request)
-      .receive([&](const Reply& reply) { answer = reply; },
-               [&](const caf::error& why) { answer = failure_of(why); });
-    return answer;
+    return request_and_wait(*core_, *actor, limit, request);
   }
 
   /// Of one broker.
@@ -91,18 +76,17 @@ public:
   }
 
   void close() {
+    if (core_->has_forked()) return;
     simple_consumer_handle actor;
     {
       std::lock_guard lock{mutex_};
       is_closed_ = true;
       actor = std::exchange(actor_, nullptr);
     }
-    if (!actor) return;
-    visit here;
-    caf::scoped_actor self{core_->system()};
-    self->request(actor, core_->config().mq_client_api_timeout, close_consumer{})
-      .receive([](const consumer_closed&) {},
-               [&](const caf::error&) { caf::anon_send_exit(actor, caf::exit_reason::kill); });
+    if (actor
+        && !request_and_wait(*core_, actor, core_->config().mq_client_api_timeout,
+                             close_consumer{}))
+      caf::anon_send_exit(actor, caf::exit_reason::kill);
   }
 
   void trace(std::span<const popped_message> done) const {
@@ -125,9 +109,15 @@ private:
 
 simple_consumer::simple_consumer(const client& client, simple_consumer_config config)
     : inside_(std::make_unique<inside>(client.core(), std::move(config))) {}
-simple_consumer::~simple_consumer() = default;
+simple_consumer::~simple_consumer() {
+  if (inside_ && inside_->core().cannot_be_stopped()) abandon(inside_);
+}
 simple_consumer::simple_consumer(simple_consumer&&) noexcept = default;
-simple_consumer& simple_consumer::operator=(simple_consumer&&) noexcept = default;
+simple_consumer& simple_consumer::operator=(simple_consumer&& other) noexcept {
+  simple_consumer former{std::move(other)};
+  inside_.swap(former.inside_);
+  return *this;
+}
 
 result<done> simple_consumer::subscribe(const std::string& topic, const std::string& expression,
                                         expression_type type) {
@@ -143,22 +133,7 @@ result<std::vector<popped_message>> simple_consumer::receive(std::int32_t count_
     inside_->ask<received_batch>(receive_messages{count_max, invisible, wait},
                                  wait + 2 * inside_->core().config().mq_client_api_timeout);
   if (!batch) return batch.error();
-  const auto broker = std::make_shared<const std::string>(batch->broker.value);
-  const auto& content = batch->content;
-  std::vector<popped_message> messages;
-  std::uint32_t at = 0;
-  for (const auto delivery : content.deliveries) {
-    received_message message{content.records, at, broker};
-    at += static_cast<std::uint32_t>(message.store_size());
-    const auto is_meant =
-      batch->tags.empty() || std::ranges::binary_search(batch->tags, message.tags());
-    if (!is_meant) continue;
-    message.set_reconsume_times(message.reconsume_times() + delivery - 1);
-    const queue_offset offset{message.queue_offset()};
-    messages.emplace_back(std::move(message), pop_receipt{content.queue, content.history,
-                                                          content.since, offset, delivery});
-  }
-  return messages;
+  return messages_in(*batch);
 }
 
 result<done> simple_consumer::ack(const popped_message& message) {

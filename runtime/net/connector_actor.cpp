@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "actors/client/remoting/apache_server_actor.hpp"
+#include "actors/client/routing/connector_settings.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/type_ids.hpp"
@@ -261,13 +262,27 @@ node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
   };
 }
 
+class native_connector : public node_connector_inbox::stateful_base<connector_state>,
+                         public connector_settings {
+public:
+  native_connector(caf::actor_config& config, dial_terms_ptr terms, const client_config& settings)
+      : stateful_actor(config), connector_settings{settings}, terms_(std::move(terms)) {}
+
+protected:
+  behavior_type make_behavior() override { return connector_actor(this, terms_); }
+
+private:
+  dial_terms_ptr terms_;
+};
+
 connector_handle start_connector(caf::actor_system& system, std::chrono::milliseconds limit,
-                                 std::shared_ptr<const tls_dialing> tls, bool is_for_node) {
+                                 std::shared_ptr<const tls_dialing> tls, bool is_for_node,
+                                 const client_config& settings = {}) {
   const auto terms = std::make_shared<dial_terms>();
   terms->limit = limit;
   terms->tls = std::move(tls);
   terms->is_for_node = is_for_node;
-  return caf::actor_cast<connector_handle>(system.spawn(connector_actor, terms));
+  return caf::actor_cast<connector_handle>(system.spawn<native_connector>(terms, settings));
 }
 
 } // namespace
@@ -278,9 +293,12 @@ connector_handle spawn_connector(caf::actor_system& system, std::chrono::millise
 
 caf::expected<connector_handle> spawn_native_connector(caf::actor_system& system,
                                                        const client_config& config) {
+  if (!config.access_key.empty())
+    return make_error(errc::invalid_parameter,
+                      "the native protocol has no users; use cafmq::actor_client");
   auto tls = tls_dialing_of(config);
   if (!tls) return tls.error();
-  return start_connector(system, config.connect_timeout, std::move(*tls), false);
+  return start_connector(system, config.connect_timeout, std::move(*tls), false, config);
 }
 
 connector_handle spawn_node_connector(caf::actor_system& system, std::chrono::milliseconds limit,

@@ -11,6 +11,8 @@
 
 namespace cafmq {
 
+using node_metrics = node_figures;
+
 /// A node could not be started; `what()` is a sentence that says why and what to do.
 class node_failed : public std::runtime_error {
 public:
@@ -61,6 +63,8 @@ public:
 
   /// What its roles have done and how they are. Actors are asked for `patience` at most; where one
   /// does not answer, it is what it said last.
+  node_metrics metrics(std::chrono::milliseconds patience) const { return figures(patience); }
+  /// The same as metrics().
   node_figures figures(std::chrono::milliseconds patience) const;
 
   /// Calls `report` with a sentence when a role ends by itself, for example because its disk

@@ -1,6 +1,7 @@
 // CafMQ's client with a user, as applications run it in a secured cluster.
 #include <doctest/doctest.h>
 
+#include "runtime/testing/scenario/explore/liveness_scenario.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
@@ -22,8 +23,8 @@ story scenario_with(const std::string& rest) {
 }
 
 /// Not with `play`, because scenario files have no users.
-void check_passes(const story& scenario) {
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+void check_passes(const story& scenario, const std::vector<std::uint64_t>& seeds = {1, 2, 3}) {
+  for (const auto seed : seeds) {
     CAPTURE(seed);
     const auto cluster = make_virtual_stage(seed);
     REQUIRE_FALSE(cluster->open(scenario));
@@ -57,6 +58,30 @@ TEST_CASE("application clients: one proxy serves two broker names, across a fail
     "expect": {"billing": {"within": "4s"}, "shop": {"failedSendsAtMost": 0, "pauseAtMost": "1s"}})");
   scenario.proxies = true;
   check_passes(scenario);
+}
+
+TEST_CASE("application clients: they leave a name server or proxy that freezes with the master") {
+  auto scenario = scenario_with(R"(
+    "nameServers": ["names-1", "names-2"],
+    "brokers": {"broker-a": {"brokerRole": "SYNC_MASTER"}, "broker-a-2": {"slaveOf": "broker-a"}},
+    "steps": [{"at": "3s", "freeze": ["broker-a", "names-1"]}],
+    "expect": {"billing": {"within": "5s"}, "shop": {"pauseAtMost": "5s"}})");
+  SUBCASE("directly") {}
+  SUBCASE("by proxy") { scenario.proxies = true; }
+  check_passes(scenario);
+}
+
+TEST_CASE("application clients: the liveness scenarios hold without proxies") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    auto scenario = invent_liveness(seed);
+    scenario.proxies = false;
+    scenario.pause_max = std::chrono::seconds{5};
+    for (auto& client : scenario.clients) {
+      client.sdk.clear();
+      client.settings = {"protocol=ROCKETMQ", "accessKey=shop", "secretKey=secret"};
+    }
+    check_passes(scenario, {seed});
+  }
 }
 
 } // namespace cafmq::scenario::application_clients_test

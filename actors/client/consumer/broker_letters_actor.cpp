@@ -142,17 +142,20 @@ void consumer_state::carry_out(keep_offsets& list) {
   if (!parts.local_offsets) return;
   auto commit = program.awaited();
   if (commit) ++commit->open;
+  ++saves_in_flight;
+  const auto finish = [this, commit](const caf::error& why) {
+    if (commit) commit->settle(why);
+    --saves_in_flight;
+    quit_when_saved();
+  };
   make_request(
     self, parts.local_offsets, caf::infinite,
     save_local_offsets{{parts.config.consumer_group}, parts.id, std::move(list.positions)})
-    .then(
-      [commit](const local_offsets_saved&) {
-        if (commit) commit->settle();
-      },
-      [commit](const caf::error& why) {
-        log::warn("local-offsets-not-saved", sentence(why));
-        if (commit) commit->settle(why);
-      });
+    .then([finish](const local_offsets_saved&) { finish({}); },
+          [finish](const caf::error& why) {
+            log::warn("local-offsets-not-saved", sentence(why));
+            finish(why);
+          });
 }
 
 } // namespace cafmq::consuming

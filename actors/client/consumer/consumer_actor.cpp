@@ -2,6 +2,7 @@
 
 #include "actors/client/consumer/consumer_state_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "config/config_check.hpp"
 
 namespace cafmq {
 
@@ -14,7 +15,8 @@ inbox::behavior_type consumer_actor(consumer_pointer self,
   make_safe(self);
   self->state = std::move(*given);
   self->state.self = self;
-  self->set_down_handler([self](caf::down_msg& down) { self->state.lost(down.source); });
+  self->set_down_handler(
+    [self](caf::down_msg& down) { self->state.lost(down.source, down.reason); });
   self->set_exit_handler(
     [self](caf::exit_msg& message) { self->state.stop(std::move(message.reason)); });
   self->state.start();
@@ -55,9 +57,21 @@ inbox::behavior_type consumer_actor(consumer_pointer self,
   };
 }
 
+std::optional<std::string> wrong_part(const consumer_parts& parts) {
+  if (!parts.client || !parts.clock || (!parts.listener && !parts.listen))
+    return "it needs a client, a clock and a listener";
+  if (parts.listener_threads < 1) return "listener_threads must be at least 1";
+  if (parts.config.model == message_model::broadcasting && !parts.local_offsets
+      && !parts.config.offset_store_dir.empty())
+    return "offset_store_dir would be ignored without local_offsets; use cafmq::actor_client";
+  return wrong_setting(parts.config);
+}
+
 } // namespace
 
 caf::expected<consumer_handle> spawn_consumer(caf::actor_system& system, consumer_parts parts) {
+  if (const auto wrong = wrong_part(parts))
+    return make_error(errc::invalid_parameter, "consumer: " + *wrong);
   auto machine = consumer_machine::make({.config = parts.config,
                                          .client = parts.id,
                                          .subscriptions = parts.subscriptions,

@@ -106,11 +106,12 @@ bool consumer_state::is_turned_away(const broker_name& broker, const caf::error&
   return true;
 }
 
-void consumer_state::lost(const caf::actor_addr& who) {
+void consumer_state::lost(const caf::actor_addr& who, const caf::error& reason) {
   if (parts.listener && who == parts.listener.address()) {
     log::warn("listener-died", "the listener of group ",
               log::as{"group", parts.config.consumer_group}, " died, so the consumer closes");
     parts.listener = nullptr;
+    if (!exit_reason) exit_reason = reason;
     machine->close(now()); // first, so that nothing is delivered anew
     machine->abandon_deliveries(now());
   }
@@ -127,7 +128,8 @@ void consumer_state::pump() {
   for (auto effects = machine->take_effects(); !effects.empty(); effects = machine->take_effects())
     for (auto& effect : effects)
       std::visit([this](auto& what) { carry_out(what); }, effect);
-  auto wanted = std::min({machine->next_tick(), program.next_deadline(), outages->next_tick()});
+  auto wanted = std::min({machine->next_tick(), program.next_deadline(), outages->next_tick(),
+                          listeners.next_deadline()});
   if (wanted >= armed) return;
   auto moment = std::min<time_point>(wanted, now() + sleep_max);
   if (moment >= armed) return;
@@ -142,6 +144,7 @@ void consumer_state::tick() {
   armed = time_point::max();
   if (moment >= machine->next_tick()) machine->tick(moment);
   program.tick();
+  listeners.expire();
   if (parts.look) parts.look();
   for (const auto& event : outages->tick(moment))
     parts.tell(event);
@@ -158,7 +161,8 @@ consumer_status consumer_state::status() const {
 }
 
 void consumer_state::stop(caf::error reason) {
-  if (machine->closing()) return quit(std::move(reason));
+  if (std::exchange(has_exit_message, true)) return quit(std::move(reason));
+  if (!exit_reason) exit_reason = std::move(reason);
   machine->close(now());
   pump();
 }
@@ -169,16 +173,21 @@ void consumer_state::carry_out(report& line) {
 }
 
 void consumer_state::carry_out(consumer_done& end) {
-  program.closed(consumer_closed{end.running_listeners});
-  quit(caf::exit_reason::normal);
+  closed = consumer_closed{end.running_listeners};
+  quit_when_saved();
+}
+
+void consumer_state::quit_when_saved() {
+  if (closed && saves_in_flight == 0) quit(exit_reason);
 }
 
 void consumer_state::quit(caf::error reason) {
-  program.closed(consumer_closed{});
   for (const auto& [topic, view] : views)
     self->send(parts.client, unwatch_topic{topic});
   for (const auto& [broker, handle] : links)
     self->demonitor(handle.address());
+  parts = {}; // its ports may own what a successor needs
+  program.closed(closed.value_or(consumer_closed{}));
   self->quit(std::move(reason));
 }
 

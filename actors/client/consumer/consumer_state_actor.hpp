@@ -40,6 +40,10 @@ struct consumer_state {
   std::optional<outage_watch> outages;
   time_point armed = time_point::max();
   time_point next_refresh{}; ///< of a route that led to a slave
+  caf::error exit_reason;    ///< of its listener, or of an exit message
+  bool has_exit_message = false;
+  std::int32_t saves_in_flight = 0;      ///< of broadcasting offsets
+  std::optional<consumer_closed> closed; ///< it has left its group
 
   time_point now() const { return self->clock().now(); }
 
@@ -52,11 +56,12 @@ struct consumer_state {
   broker_handle server_of(const ask_about_queue& question) const;
   /// If `why` says that somebody does not lead a broker's name: asks for the newest route.
   bool is_turned_away(const broker_name& broker, const caf::error& why);
-  void lost(const caf::actor_addr& who);
+  void lost(const caf::actor_addr& who, const caf::error& reason);
   void tick();
   consumer_status status() const;
   /// An exit message: leave as `close_consumer` does; a second one ends at once.
   void stop(caf::error reason);
+  void quit_when_saved();
   void quit(caf::error reason);
 
   /// Carries out what the machine wants, and sets the timer for its next tick.

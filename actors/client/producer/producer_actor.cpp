@@ -6,7 +6,6 @@
 #include "actors/client/producer/producer_state_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "config/planted_bug.hpp"
 
 namespace cafmq {
 
@@ -15,11 +14,21 @@ namespace {
 using namespace producing;
 
 inbox::behavior_type producer_actor(producer_pointer self,
-                                    const std::shared_ptr<producer_parts>& parts) {
+                                    const std::shared_ptr<producer_parts>& parts,
+                                    const send_tracer& tracer, const client_id& reply_address) {
   make_safe(self);
+  if (!parts->client || !parts->clock || !parts->random) {
+    self->quit(make_error(errc::invalid_parameter,
+                          "a producer needs a client, a clock and a random source"));
+    return inbox::behavior_type::make_empty_behavior();
+  }
   auto& state = self->state;
   state.self = self;
   state.parts.emplace(std::move(*parts));
+  state.tracer = tracer;
+  state.reply_address = reply_address;
+  state.budget = {state.parts->config.back_pressure_for_async_send_num,
+                  state.parts->config.back_pressure_for_async_send_size};
   state.sends.emplace(state.parts->config, state.parts->random());
   state.endings.emplace(group_name{state.parts->config.producer_group},
                         state.parts->config.send_msg_timeout);
@@ -30,32 +39,10 @@ inbox::behavior_type producer_actor(producer_pointer self,
   self->delayed_send(self, tick_interval, producer_tick{});
   return {
     [=](const member_replaced& news) { self->state.give_way(news); },
-    [=](const send_message& request) {
-      auto& s = self->state;
-      auto encoded = s.encode(request);
-      const auto key = planted(bug::spread_keys) ? request.content.body : request.key;
-      return s.send_for_actor<sent_message>(
-        std::move(encoded), key, request.queue, [half = request.half](const auto& outcome) {
-          auto sent = sent_message_of(outcome.single());
-          if (half) sent.offset_msg_id.clear(); // it gets one with its own place
-          return sent;
-        });
-    },
-    [=](const send_messages& request) {
-      auto& s = self->state;
-      std::vector<message> reversed;
-      if (planted(bug::reorder_sends))
-        reversed.assign(request.contents.rbegin(), request.contents.rend());
-      return s.send_for_actor<sent_messages>(
-        s.parts->encoder.encode(reversed.empty() ? request.contents : reversed, s.parts->clock()),
-        request.key, request.queue, [](const send_outcome& outcome) {
-          sent_messages reply;
-          for (const auto& result : outcome.all())
-            reply.results.push_back(sent_message_of(result));
-          if (planted(bug::reorder_sends)) std::reverse(reply.results.begin(), reply.results.end());
-          return reply;
-        });
-    },
+    [=](const send_message& request) { return self->state.send_one(request); },
+    [=](const send_messages& request) { return self->state.send_all(request); },
+    [=](const send_reply& request) { return self->state.reply(request); },
+    [=](const recall_delayed& request) { return self->state.recall(request); },
     [=](const send_message_oneway& request) { self->state.send_once(request.content); },
     [=](const end_transaction& request) { return self->state.end(request); },
     [=](const answer_checks& from) { self->state.begin_to_answer(from); },
@@ -78,8 +65,14 @@ inbox::behavior_type producer_actor(producer_pointer self,
 } // namespace
 
 producer_handle spawn_producer(caf::actor_system& system, producer_parts parts) {
+  return spawn_producer(system, std::move(parts), {}, {});
+}
+
+message_producer spawn_producer(caf::actor_system& system, producer_parts parts, send_tracer tracer,
+                                client_id reply_address) {
   auto* home = parts.home;
-  return spawn_in(home, system, producer_actor, std::make_shared<producer_parts>(std::move(parts)));
+  return spawn_in(home, system, producer_actor, std::make_shared<producer_parts>(std::move(parts)),
+                  std::move(tracer), std::move(reply_address));
 }
 
 } // namespace cafmq

@@ -27,6 +27,7 @@ void producer_state::accept_ending(transaction_ending ending) {
 
 caf::result<transaction_ended> producer_state::end(const end_transaction& wanted) {
   auto promise = self->make_response_promise<transaction_ended>();
+  if (tracer.ending) tracer.ending(wanted);
   const auto& half = wanted.half;
   const auto done = [=](const caf::expected<transaction_end>& outcome) mutable {
     if (outcome)
@@ -83,36 +84,36 @@ caf::result<received_reply> producer_state::ask_consumers(const send_request& wa
     send(wanted, known->second, promise);
     return promise;
   }
+  ++lookups;
   make_request(self, parts->client, wanted.timeout, get_topic_route{wanted.content.topic})
     .then(
       [=, this](const topic_route& route) {
+        --lookups;
         const auto cluster = route.brokers.empty() ? "" : route.brokers.front().cluster.value;
         send(wanted, clusters[wanted.content.topic] = cluster, promise);
       },
-      [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+      [=, this](caf::error& why) mutable {
+        --lookups;
+        promise.deliver(std::move(why));
+      });
   return promise;
 }
 
 void producer_state::send(const send_request& wanted, const std::string& cluster,
                           caf::typed_response_promise<received_reply> promise) {
-  send_message request{wanted.content, wanted.key, {}, false};
-  const auto id = requests->begin(request.content, cluster, wanted.timeout, now(),
+  auto request = wanted.content;
+  const auto id = requests->begin(request, cluster, wanted.timeout, now(),
                                   [=](const caf::expected<received_reply>& answer) mutable {
                                     if (answer)
                                       promise.deliver(*answer);
                                     else
                                       promise.deliver(answer.error());
                                   });
-  auto encoded = encode(request);
-  if (!encoded) return requests->fail(id, encoded.error());
-  auto& first = encoded->sends.front();
-  if (!wanted.key.empty())
-    first.choice = std::make_unique<queue_choice>(queue_choice{{}, {}, wanted.key});
-  first.done = [=, this](const send_outcome& outcome) {
-    if (!outcome.stored()) requests->fail(id, outcome.failure());
-  };
-  accept(std::move(*encoded));
-  pump_soon();
+  if (!reply_address.value.empty()) request.set(property::reply_to_client, reply_address.value);
+  submit({.messages = {&request, 1}, .choice = {{}, {}, wanted.key}},
+         [=, this](const send_outcome& outcome) {
+           if (!outcome.stored()) requests->fail(id, outcome.failure());
+         });
 }
 
 } // namespace cafmq::producing

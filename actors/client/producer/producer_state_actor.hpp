@@ -14,13 +14,15 @@
 #include "actors/client/producer/open_requests.hpp"
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/client/producer/send_batcher.hpp"
+#include "actors/client/producer/send_budget.hpp"
+#include "actors/client/producer/send_tracer.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/send_request_actor.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/type_ids.hpp"
 
-// The inside of a producer. producer_actor.cpp has its sends, routes and groups;
+// The inside of a producer. producer_sends_actor.cpp has the sends of other actors;
 // producer_answers_actor.cpp what brokers ask it, and what consumers answer.
 
 namespace cafmq::producing {
@@ -39,19 +41,20 @@ inline constexpr std::chrono::milliseconds tick_interval{50};
 /// A group is joined again after this, where a broker was not its name's master.
 inline constexpr std::chrono::milliseconds wait_for_master{1'000};
 
-using inbox = extended_handle<producer_handle, void(topic_view), void(producer_tick),
+using inbox = extended_handle<message_producer, void(topic_view), void(producer_tick),
                               void(producer_heartbeat), void(ask_again)>;
 
 struct producer_state;
 using producer_pointer = inbox::stateful_pointer<producer_state>;
 
-inline sent_message sent_message_of(const send_result& result) {
-  return {result.status(),
-          result.msg_id(),
-          result.offset_msg_id(),
-          result.queue(),
-          {result.queue_offset()}};
-}
+/// A send of another actor, before it is encoded.
+struct actor_send {
+  std::span<const message> messages;
+  queue_choice choice{};
+  send_mode mode = send_mode::sync;
+  bool is_batch = false;
+  bool half = false;
+};
 
 /// A view may come before the first answer of a name server: then it has neither queues nor a
 /// problem.
@@ -72,11 +75,17 @@ struct producer_state {
   producer_pointer self = nullptr;
   std::optional<producer_parts> parts;
   std::optional<send_batcher> sends;
+  send_budget budget; // of actors, which cannot wait for room as threads do in the outbox
+  send_tracer tracer;
+  client_id reply_address;
+  std::int64_t dropped = 0; // one-way sends
+  std::chrono::steady_clock::time_point next_drop_warning{};
   std::optional<transaction_endings> endings;
   std::optional<open_requests> requests;
   std::map<topic_name, std::string> clusters; // of topics that were asked
   transaction_checker_handle checker;         // an actor that knows how transactions have ended
   bool has_answers = false;
+  std::int64_t lookups = 0; // recalls, and requests that wait for a route
   std::optional<outage_watch> outages;
   bool pump_is_due = false;
   std::optional<std::chrono::steady_clock::time_point> wake_at; // the earliest reminder
@@ -106,42 +115,13 @@ struct producer_state {
     pump();
   }
 
-  /// `convert` makes the reply of a stored outcome.
-  template <class Reply, class Convert>
-  caf::result<Reply> send_for_actor(caf::expected<outgoing_run> encoded, const std::string& key,
-                                    const message_queue& queue, Convert convert) {
-    if (!encoded) return encoded.error();
-    auto promise = self->template make_response_promise<Reply>();
-    auto& send = encoded->sends.front();
-    if (!key.empty() || !queue.broker.value.empty())
-      send.choice = std::make_unique<queue_choice>(queue_choice{queue, {}, key});
-    send.done = [promise, convert](const send_outcome& outcome) mutable {
-      if (outcome.stored())
-        promise.deliver(convert(outcome));
-      else
-        promise.deliver(outcome.failure());
-    };
-    accept(std::move(*encoded));
-    pump_soon();
-    return promise;
-  }
-
-  caf::expected<outgoing_run> encode(const send_message& request) {
-    if (request.half)
-      if (auto checked = parts->encoder.prepare_half(request.content); !checked)
-        return checked.error();
-    auto encoded = parts->encoder.encode(request.content, parts->clock());
-    if (encoded) encoded->sends.front().half = request.half;
-    return encoded;
-  }
-
-  void send_once(const message& content) {
-    auto encoded = parts->encoder.encode(content, parts->clock());
-    if (!encoded) return log::warn("oneway-dropped", sentence(encoded.error()));
-    encoded->sends.front().mode = send_mode::oneway;
-    accept(std::move(*encoded));
-    pump_soon();
-  }
+  /// Calls `done` once, at once if the send is invalid or the buffer is full.
+  void submit(actor_send wanted, send_completion done);
+  caf::result<sent_message> send_one(const send_message& request);
+  caf::result<sent_messages> send_all(const send_messages& request);
+  void send_once(const message& content);
+  caf::result<sent_message> reply(const send_reply& wanted);
+  caf::result<message_recalled> recall(const recall_delayed& wanted);
 
   /// Sends of other actors that wait in the mailbox travel together.
   void pump_soon() {
@@ -164,7 +144,9 @@ struct producer_state {
     if (!closers.empty() && is_idle()) finish_closing();
   }
 
-  bool is_idle() const { return sends->idle() && endings->idle() && requests->idle(); }
+  bool is_idle() const {
+    return lookups == 0 && sends->idle() && endings->idle() && requests->idle();
+  }
 
   /// A change of masters takes less time than a tick.
   void watch_rests() {

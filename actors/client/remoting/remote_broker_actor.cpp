@@ -227,7 +227,7 @@ void pass_check(remote_pointer self, const command& question) {
   const auto member = self->state.producers.find(group);
   if (member == self->state.producers.end()) return;
   self->state.halves[half] = position;
-  self->send(member->second, check_transactions{group, self->state.broker, {half}, record});
+  self->send(member->second.front(), check_transactions{group, self->state.broker, {half}, record});
 }
 
 /// The reply to a request of one of this client's producers, which knows it by its id.
@@ -248,8 +248,9 @@ void pass_reply(remote_pointer self, const command& pushed) {
   encode_draft(bytes, reply);
   const take_reply letter{self->state.parts->client, self->state.broker,
                           byte_block{std::move(bytes)}};
-  for (const auto& [group, producer] : self->state.producers)
-    self->send(producer, letter);
+  for (const auto& [group, members] : self->state.producers)
+    for (const auto& producer : members)
+      self->send(producer, letter);
 }
 
 caf::result<relayed_reply> pass_on(remote_pointer self, const relay_call& relayed) {
@@ -303,7 +304,7 @@ void connect(remote_pointer self, remote_broker_parts parts) {
   self->monitor(state.line);
   self->set_down_handler([=](caf::down_msg& down) {
     if (down.source == self->state.line.address()) return self->quit(std::move(down.reason));
-    remove_consumer(self, down.source);
+    remove_member(self, down.source);
   });
   if (!parse_endpoint(state.parts->address).proxied.value.empty()) watch_proxy(self);
   state.calls->log_in([self](std::vector<char> frame) {

@@ -57,7 +57,8 @@ struct remote_broker_state {
   broker_name broker;          ///< as the routes call it; empty: not known yet
   std::map<topic_name, topic_route> routes;
   std::map<group_name, member> consumers;
-  std::map<group_name, producer_member_handle> producers;
+  /// Not empty. The first of a group answers transaction checks, if any does.
+  std::map<group_name, std::vector<producer_member_handle>> producers;
   std::set<group_name> popping; ///< these have joined with a native request
   /// Half messages by their offsets: where they lie in the log.
   std::map<queue_offset, log_position> halves;
@@ -92,8 +93,8 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
 caf::result<group_joined> join(remote_pointer self, const join_producer_group& letter);
 caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& letter);
 caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter);
-/// A consumer that was killed must not keep its queues, or the place of its successor.
-void remove_consumer(remote_pointer self, const caf::actor_addr& who);
+/// A member that was killed must not keep its queues, or the place of its successor.
+void remove_member(remote_pointer self, const caf::actor_addr& who);
 void release(remote_pointer self, const release_queues& letter);
 caf::result<locked_queues> lock(remote_pointer self, const lock_queues& request);
 void unlock(remote_pointer self, const unlock_queues& request);

@@ -25,7 +25,7 @@ call heartbeat(const remote_broker_state& state) {
   client_doings doings{state.parts->client, {}, {}};
   for (const auto& [group, member] : state.consumers)
     doings.consumers.push_back(member.letter);
-  for (const auto& [group, handle] : state.producers)
+  for (const auto& [group, members] : state.producers)
     doings.producers.push_back(group);
   return with_own_version(heartbeat_of(doings));
 }
@@ -75,8 +75,10 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
 }
 
 caf::result<group_joined> join(remote_pointer self, const join_producer_group& letter) {
-  self->state.producers[letter.group] =
-    caf::actor_cast<producer_member_handle>(self->current_sender());
+  const auto sender = caf::actor_cast<producer_member_handle>(self->current_sender());
+  auto& members = self->state.producers[letter.group];
+  if (std::erase(members, sender) == 0 && sender) self->monitor(sender);
+  members.insert(letter.has_answers ? members.begin() : members.end(), sender);
   return beat(self, letter.group);
 }
 
@@ -91,11 +93,20 @@ caf::result<group_left> leave(remote_pointer self, const leave_consumer_group& l
 }
 
 caf::result<group_left> leave(remote_pointer self, const leave_producer_group& letter) {
+  auto& members = self->state.producers[letter.group];
+  std::erase(members, caf::actor_cast<producer_member_handle>(self->current_sender()));
+  if (!members.empty()) return group_left{};
   self->state.producers.erase(letter.group);
   return say_goodbye(self, "producerGroup", letter.group);
 }
 
-void remove_consumer(remote_pointer self, const caf::actor_addr& who) {
+void remove_member(remote_pointer self, const caf::actor_addr& who) {
+  for (auto& [group, members] : self->state.producers) {
+    std::erase_if(members, [&](const auto& one) { return one.address() == who; });
+    if (members.empty())
+      ask(self, goodbye(self->state, "producerGroup", group), [](const command&) {});
+  }
+  std::erase_if(self->state.producers, [](const auto& one) { return one.second.empty(); });
   std::erase_if(self->state.consumers, [&](const auto& one) {
     if (one.second.handle.address() != who) return false;
     ask(self, goodbye(self->state, "consumerGroup", one.first), [](const command&) {});

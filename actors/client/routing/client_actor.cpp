@@ -12,6 +12,7 @@
 #include <optional>
 #include <set>
 
+#include "actors/client/routing/connector_settings.hpp"
 #include "actors/client/routing/link_table.hpp"
 #include "actors/client/routing/name_server_choice_actor.hpp"
 #include "actors/client/routing/route_cache.hpp"
@@ -417,12 +418,27 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
   };
 }
 
+/// `spawn_client` cannot return an error, so each operation reports this one.
+connector_handle::behavior_type refusing_connector(const std::string& ignored) {
+  const auto why = make_error(errc::no_permission, "spawn_client with this connector would ignore "
+                                                     + ignored + "; use cafmq::actor_client");
+  return {
+    [=](const connect_name_server&) -> caf::result<name_server_link> { return why; },
+    [=](const connect_broker&) -> caf::result<broker_link> { return why; },
+    [=](const connect_controller&) -> caf::result<controller_link> { return why; },
+  };
+}
+
 } // namespace
 
 client_handle spawn_client(caf::actor_system& system, client_config config,
                            connector_handle connector, random_source random, event_port tell,
                            client_id id) {
   if (config.namesrv_addr.empty()) config.namesrv_addr = {"127.0.0.1:9876"};
+  const auto* dialer = connector ? caf::actor_cast<caf::abstract_actor*>(connector) : nullptr;
+  if (const auto* native = dynamic_cast<const connector_settings*>(dialer))
+    if (const auto ignored = native->ignored_setting(config); !ignored.empty())
+      connector = system.spawn(refusing_connector, ignored);
   return system.spawn(client_actor, std::move(config), std::move(connector), std::move(random),
                       std::move(tell), std::move(id));
 }

@@ -1,0 +1,157 @@
+#include <algorithm>
+#include <utility>
+
+#include "actors/client/producer/producer_state_actor.hpp"
+#include "config/planted_bug.hpp"
+
+// Sends that come as messages from other actors, and their recall.
+
+namespace cafmq::producing {
+
+namespace {
+
+/// The memory of a send beside its records: its `outgoing`, its completion and its promise.
+constexpr std::int64_t send_overhead_bytes = 256;
+constexpr std::chrono::seconds drop_warning_interval{10};
+
+sent_message sent_message_of(const send_result& result) {
+  return {result.status(),
+          result.msg_id(),
+          result.offset_msg_id(),
+          result.queue(),
+          {result.queue_offset()}};
+}
+
+caf::expected<outgoing_run> encode_send(producer_parts& parts, const actor_send& send) {
+  if (send.is_batch) return parts.encoder.encode(send.messages, parts.clock());
+  if (send.half)
+    if (auto checked = parts.encoder.prepare_half(send.messages.front()); !checked)
+      return checked.error();
+  return parts.encoder.encode(send.messages.front(), parts.clock());
+}
+
+void recall_at(producer_state& producer, const std::string& address, const recall_delayed& wanted,
+               const std::function<void(const caf::expected<message_recalled>&)>& done) {
+  auto* self = producer.self;
+  const auto limit = producer.parts->config.send_msg_timeout;
+  make_request(self, producer.parts->client, limit, connect_broker{address})
+    .then(
+      [=](const broker_link& link) {
+        // A local handle stands for a remoting connection, which has no capabilities.
+        if (link.handle.node() != self->node() && !link.capabilities.has(capability::topic_recall))
+          return make_request(self, link.handle, limit, recall_message{wanted.msg_id})
+            .then(done, done);
+        make_request(self, caf::actor_cast<topic_recall_handle>(link.handle), limit,
+                     recall_in_topic{wanted.msg_id, wanted.queue.topic})
+          .then(done, done);
+      },
+      done);
+}
+
+} // namespace
+
+void producer_state::submit(actor_send wanted, send_completion done) {
+  const auto count = std::ssize(wanted.messages);
+  if (!budget.has_room(count))
+    return done(send_outcome{make_error(
+      errc::system_busy, "the producer's buffer is full (backPressureForAsyncSendNum or -Size); "
+                         "wait for the responses to earlier sends")});
+  auto encoded = encode_send(*parts, wanted);
+  if (!encoded) return done(send_outcome{std::move(encoded.error())});
+  auto& one = encoded->sends.front();
+  one.half = wanted.half;
+  one.mode = wanted.mode;
+  if (!wanted.choice.key.empty() || !wanted.choice.queue.broker.value.empty())
+    one.choice = std::make_unique<queue_choice>(std::move(wanted.choice));
+  if (tracer.sending && wanted.mode != send_mode::oneway)
+    done = [trace = tracer.sending(wanted.messages, wanted.half),
+            next = std::move(done)](const send_outcome& outcome) {
+      trace(outcome.stored() ? outcome.all() : std::vector<send_result>{});
+      next(outcome);
+    };
+  const auto bytes = one.bytes + send_overhead_bytes;
+  budget.add(count, bytes);
+  one.done = [this, count, bytes, next = std::move(done)](const send_outcome& outcome) {
+    budget.release(count, bytes);
+    next(outcome);
+  };
+  accept(std::move(*encoded));
+  pump_soon();
+}
+
+caf::result<sent_message> producer_state::send_one(const send_message& request) {
+  auto promise = self->make_response_promise<sent_message>();
+  const auto& key = planted(bug::spread_keys) ? request.content.body : request.key;
+  submit(
+    {.messages = {&request.content, 1}, .choice = {request.queue, {}, key}, .half = request.half},
+    [promise, half = request.half](const send_outcome& outcome) mutable {
+      if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
+      auto sent = sent_message_of(outcome.single());
+      if (half) sent.offset_msg_id.clear(); // it gets one with its own place
+      promise.deliver(std::move(sent));
+    });
+  return promise;
+}
+
+caf::result<sent_messages> producer_state::send_all(const send_messages& request) {
+  auto promise = self->make_response_promise<sent_messages>();
+  std::vector<message> reversed;
+  if (planted(bug::reorder_sends))
+    reversed.assign(request.contents.rbegin(), request.contents.rend());
+  submit({.messages = reversed.empty() ? request.contents : reversed,
+          .choice = {request.queue, {}, request.key},
+          .is_batch = true},
+         [promise](const send_outcome& outcome) mutable {
+           if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
+           sent_messages sent;
+           for (const auto& result : outcome.all())
+             sent.results.push_back(sent_message_of(result));
+           if (planted(bug::reorder_sends)) std::ranges::reverse(sent.results);
+           promise.deliver(std::move(sent));
+         });
+  return promise;
+}
+
+void producer_state::send_once(const message& content) {
+  submit({.messages = {&content, 1}, .mode = send_mode::oneway},
+         [this](const send_outcome& outcome) {
+           if (outcome.stored()) return;
+           ++dropped;
+           if (now() < next_drop_warning) return;
+           next_drop_warning = now() + drop_warning_interval;
+           log::warn("oneway-dropped", sentence(outcome.failure()),
+                     "; failed one-way sends so far: ", dropped);
+         });
+}
+
+caf::result<sent_message> producer_state::reply(const send_reply& wanted) {
+  auto content = answer_to(wanted.request, wanted.body);
+  if (!content) return std::move(content.error());
+  auto queue = queue_of_answer(wanted.request, *content);
+  return send_one({std::move(*content), {}, std::move(queue)});
+}
+
+caf::result<message_recalled> producer_state::recall(const recall_delayed& wanted) {
+  auto promise = self->make_response_promise<message_recalled>();
+  ++lookups;
+  const std::function done = [this,
+                              promise](const caf::expected<message_recalled>& outcome) mutable {
+    --lookups;
+    outcome ? promise.deliver(*outcome) : promise.deliver(outcome.error());
+  };
+  make_request(self, parts->client, parts->config.send_msg_timeout,
+               get_topic_route{wanted.queue.topic})
+    .then(
+      [=, this](const topic_route& route) {
+        const auto& broker = wanted.queue.broker;
+        const auto found = std::ranges::find(route.brokers, broker, &broker_route::broker);
+        if (found != route.brokers.end() && found->addresses.contains(0))
+          return recall_at(*this, found->addresses.at(0), wanted, done);
+        done(make_error(errc::broker_not_exist,
+                        "broker " + broker.value + " has no master for this topic"));
+      },
+      done);
+  return promise;
+}
+
+} // namespace cafmq::producing

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <functional>
+#include <span>
+
+#include "actors/client/producer/message_producer.hpp"
+#include "actors/client/producer/producer_actor.hpp"
+
+namespace cafmq {
+
+/// Traces what actors send through a producer. Empty functions trace nothing.
+struct send_tracer {
+  /// Takes the results; none if the send has failed.
+  using completion = std::function<void(std::span<const send_result>)>;
+
+  std::function<completion(std::span<const message>, bool half)> sending{};
+  std::function<void(const end_transaction&)> ending{};
+};
+
+/// `reply_address`: the id by which brokers know its connection; empty: `parts.id`.
+message_producer spawn_producer(caf::actor_system& system, producer_parts parts, send_tracer tracer,
+                                client_id reply_address);
+
+} // namespace cafmq

@@ -1,0 +1,241 @@
+#include "runtime/client/actor_client.hpp"
+
+#include <algorithm>
+#include <caf/defaults.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/thread_hook.hpp>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <utility>
+
+#include "actors/support/log_redirection.hpp"
+#include "config/config_check.hpp"
+#include "messages/register_messages.hpp"
+#include "runtime/client/actor_set.hpp"
+#include "runtime/client/client_spawning.hpp"
+#include "runtime/client/message_trace.hpp"
+#include "runtime/client/pop_consumer_actor.hpp"
+#include "runtime/client/push_dispatcher_actor.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// Passes what CafMQ logs in the threads of an application's actor system to its oldest client.
+class client_log_hook : public caf::thread_hook {
+public:
+  static client_log_hook* of(const caf::actor_system_config& config) {
+    for (const auto& hook : config.thread_hooks_)
+      if (auto* found = dynamic_cast<client_log_hook*>(hook.get())) return found;
+    return nullptr;
+  }
+
+  void add(const std::shared_ptr<const log::sink>& sink) {
+    const std::lock_guard lock{mutex_};
+    sinks_.push_back(sink);
+  }
+  void remove(const std::shared_ptr<const log::sink>& sink) {
+    const std::lock_guard lock{mutex_};
+    std::erase(sinks_, sink);
+  }
+
+  void init(caf::actor_system&) override {}
+  void thread_started() override {
+    of_thread().emplace(std::make_shared<const log::sink>([this](const log::line& line) {
+      const std::lock_guard lock{mutex_};
+      if (!sinks_.empty()) (*sinks_.front())(line);
+    }));
+  }
+  void thread_terminates() override { of_thread().reset(); }
+
+private:
+  static std::optional<log::redirection>& of_thread() {
+    thread_local std::optional<log::redirection> active;
+    return active;
+  }
+
+  std::mutex mutex_;
+  std::vector<std::shared_ptr<const log::sink>> sinks_;
+};
+
+template <class T>
+void set_default(caf::actor_system_config& config, const std::string& key, const T& value) {
+  if (!caf::get_if<T>(&config.content, key)) config.set(key, value);
+}
+
+/// Actors do not own a trace, because its destructor blocks.
+send_tracer send_tracer_of(const std::weak_ptr<message_trace>& trace) {
+  if (trace.expired()) return {};
+  return {
+    [trace](std::span<const message> messages, bool half) -> send_tracer::completion {
+      if (const auto open = trace.lock()) return open->sending(messages, half);
+      return [](std::span<const send_result>) {};
+    },
+    [trace](const end_transaction& end) {
+      const auto& half = end.half;
+      if (const auto open = trace.lock())
+        open->ended({half.queue.topic, {}}, {half.msg_id, half.queue, half.status, end.state});
+    }};
+}
+
+caf::error check_listening(const std::vector<subscription>& subscriptions,
+                           const any_listener& listener) {
+  if (subscriptions.empty())
+    return make_error(errc::invalid_parameter, "a consumer needs a subscription");
+  if (std::visit([](const auto& handle) { return !handle; }, listener))
+    return make_error(errc::invalid_parameter, "a consumer needs a listener");
+  return {};
+}
+
+} // namespace
+
+caf::actor_system_config& configure(caf::actor_system_config& config) {
+  if (client_log_hook::of(config) != nullptr) return config;
+  config.add_thread_hook<client_log_hook>();
+  config.load<caf::io::middleman>();
+  register_messages(config);
+  auto identifiers =
+    caf::get_or(config, "middleman.app-identifiers", caf::defaults::middleman::app_identifiers);
+  identifiers.emplace_back("cafmq");
+  config.set("middleman.app-identifiers", identifiers);
+  // Producers run in the thread of the sockets, which must also get to read.
+  set_default(config, "scheduler.max-throughput", std::size_t{200});
+  set_default(config, "middleman.workers", std::size_t{0});
+  return config;
+}
+
+struct actor_client::state {
+  const process_mark process;
+  client_settings settings;
+  actor_set consumers;
+  actor_set dispatchers;
+  actor_set producers;
+  std::mutex closing;
+  std::mutex mutex;                                             ///< of what follows
+  std::shared_ptr<client_core> core;                            ///< null: closed
+  std::map<std::string, std::shared_ptr<message_trace>> traces; ///< by group
+
+  template <class Spawn>
+  auto if_open(const Spawn& spawn) -> decltype(spawn()) {
+    if (process.has_forked()) return fork_error();
+    const std::lock_guard lock{mutex};
+    if (!core) return make_error(errc::client_closed, "the client was closed");
+    const visit here;
+    return spawn();
+  }
+
+  std::weak_ptr<message_trace> trace_of(const std::string& group) {
+    if (!core->config().enable_trace) return {};
+    auto& trace = traces[group];
+    if (!trace) trace = std::make_shared<message_trace>(core, group);
+    return trace;
+  }
+
+  /// For the last commit and for leaving the group.
+  std::chrono::milliseconds leave_limit() const {
+    return 2 * settings.client.mq_client_api_timeout;
+  }
+};
+
+actor_client::actor_client(caf::actor_system& system, client_settings settings,
+                           client_callbacks callbacks)
+    : state_(std::make_unique<state>()) {
+  auto* hook = client_log_hook::of(system.config());
+  if (hook == nullptr)
+    throw std::invalid_argument(
+      "client: call cafmq::configure(config) before the actor system is constructed");
+  state_->settings = std::move(settings);
+  state_->core =
+    std::make_shared<client_core>(state_->settings.client, std::move(callbacks), &system);
+  hook->add(state_->core->news().log());
+}
+
+actor_client::~actor_client() {
+  close();
+  if (state_->process.has_forked()) abandon(state_);
+}
+
+const client_settings& actor_client::settings() const { return state_->settings; }
+
+caf::expected<message_producer> actor_client::spawn_producer() {
+  return spawn_producer(settings().producer);
+}
+
+caf::expected<message_producer> actor_client::spawn_producer(const producer_config& config) {
+  return state_->if_open([&]() -> caf::expected<message_producer> {
+    if (const auto wrong = wrong_setting(config))
+      return make_error(errc::invalid_parameter, "producer: " + *wrong);
+    if (auto named = check_name(group_name{config.producer_group}); !named) return named.error();
+    auto actor = start_producer(*state_->core, config,
+                                send_tracer_of(state_->trace_of(config.producer_group)));
+    state_->producers.add(actor, config.send_msg_timeout + answer_grace);
+    return actor;
+  });
+}
+
+caf::expected<consumer_handle> actor_client::spawn_consumer(const std::string& group,
+                                                            const std::string& topic,
+                                                            const any_listener& listener) {
+  auto config = settings().consumer;
+  config.consumer_group = group;
+  return spawn_consumer(config, {subscription{{topic}}}, listener);
+}
+
+caf::expected<consumer_handle>
+actor_client::spawn_consumer(const consumer_config& config,
+                             const std::vector<subscription>& subscriptions,
+                             const any_listener& listener) {
+  return state_->if_open([&]() -> caf::expected<consumer_handle> {
+    if (auto wrong = check_listening(subscriptions, listener)) return wrong;
+    if (config.consume_message_batch_max_size > 1
+        && std::holds_alternative<message_listener>(listener))
+      return make_error(errc::invalid_parameter,
+                        "consume_message_batch_max_size is above 1, but a "
+                        "message_listener gets one message; use a batch_listener");
+    auto& core = *state_->core;
+    consumer_parts parts;
+    parts.config = config;
+    parts.id = core.next_member_id();
+    parts.subscriptions = subscriptions;
+    const auto dispatcher = spawn_push_dispatcher(core.system(), parts, listener,
+                                                  state_->trace_of(config.consumer_group));
+    state_->dispatchers.add(dispatcher, answer_grace);
+    auto actor = start_consumer(core, std::move(parts));
+    stop_with(actor, dispatcher);
+    if (actor) state_->consumers.add(*actor, config.await_termination + state_->leave_limit());
+    return actor;
+  });
+}
+
+caf::expected<pop_consumer_handle>
+actor_client::spawn_pop_consumer(const pop_consumer_config& config,
+                                 const std::vector<subscription>& subscriptions,
+                                 const message_listener& listener) {
+  return state_->if_open([&]() -> caf::expected<pop_consumer_handle> {
+    if (auto wrong = check_listening(subscriptions, listener)) return wrong;
+    auto actor = start_pop_consumer(*state_->core, config, subscriptions, listener,
+                                    state_->trace_of(config.consumer_group));
+    if (actor) state_->consumers.add(*actor, config.await_termination + state_->leave_limit());
+    return actor;
+  });
+}
+
+void actor_client::close() {
+  if (state_->process.has_forked()) return;
+  std::shared_ptr<client_core> core; // its destructor waits for callbacks, which may call this
+  const std::lock_guard one_at_a_time{state_->closing};
+  {
+    const std::lock_guard lock{state_->mutex};
+    core.swap(state_->core);
+  }
+  if (!core) return;
+  state_->consumers.stop(make_message(close_consumer{})); // first, because listeners may send
+  state_->dispatchers.stop(caf::make_message(caf::exit_msg{{}, caf::exit_reason::user_shutdown}));
+  state_->producers.stop(make_message(close_producer{}));
+  state_->traces.clear();
+  client_log_hook::of(core->system().config())->remove(core->news().log());
+}
+
+} // namespace cafmq

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <caf/actor.hpp>
+#include <caf/actor_cast.hpp>
+#include <caf/message.hpp>
+#include <chrono>
+#include <memory>
+
+namespace cafmq {
+
+/// Running actors that are stopped together. Those that exit earlier leave the set.
+class actor_set {
+public:
+  actor_set();
+
+  /// `limit`: how long it may take to stop. Pre: `stop` has not been called.
+  template <class Handle>
+  void add(const Handle& actor, std::chrono::milliseconds limit) {
+    insert(caf::actor_cast<caf::actor>(actor), limit);
+  }
+  /// Sends `request` to all, and waits until they have exited. Those that are late get an exit
+  /// message, and are then killed.
+  void stop(const caf::message& request);
+
+private:
+  void insert(const caf::actor& actor, std::chrono::milliseconds limit);
+
+  struct members;
+  std::shared_ptr<members> members_;
+};
+
+} // namespace cafmq

@@ -1,0 +1,279 @@
+#include <caf/scoped_actor.hpp>
+#include <doctest/doctest.h>
+#include <fstream>
+#include <future>
+#include <set>
+
+#include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/routing/client_actor.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/client/pull_consumer.hpp"
+#include "runtime/net/connector_actor.hpp"
+#include "runtime/node/node.hpp"
+#include "runtime/system/actor_system.hpp"
+#include "support/child_process.hpp"
+
+namespace actor_client_test {
+
+using namespace cafmq;
+using namespace std::chrono_literals;
+
+struct call {
+  std::string body; ///< empty: none came
+  std::int32_t retries = 0;
+  caf::response_promise promise{};
+
+  void finish(consume_outcome outcome = consume_status::success) { promise.deliver(outcome); }
+};
+
+/// The test is the listener's worker: it gets each message, and responds when it wants to.
+struct application {
+  node server{embedded_node_config()};
+  test::temporary_directory directory;
+  client_settings settings{.client = {.namesrv_addr = {server.name_server_address()}}};
+  caf::actor_system_config config;
+  caf::actor_system system{configure(config)};
+  caf::scoped_actor self{system};
+  std::multiset<std::string> logged; ///< read it after `close`
+  std::unique_ptr<actor_client> mq;
+  const std::vector<subscription> orders{subscription{{"orders"}}};
+  bool pops = false;
+
+  void start(int count) {
+    settings.consumer.offset_store_dir = directory.path();
+    mq = std::make_unique<actor_client>(
+      system, settings,
+      client_callbacks{.log = [this](const log_line& line) { logged.insert(line.event); }});
+    send_messages batch;
+    for (int i = 0; i < count; ++i)
+      batch.contents.push_back({{"orders"}, std::to_string(i)});
+    if (count > 0) REQUIRE(error_of<sent_messages>(*mq->spawn_producer(), batch) == errc::none);
+  }
+  template <class Reply, class Handle, class Request>
+  errc error_of(const Handle& to, const Request& request) {
+    auto code = errc::none;
+    self->request(to, 20s, request)
+      .receive([](const Reply&) {}, [&](const caf::error& why) { code = code_of(why); });
+    return code;
+  }
+  message_listener listener() {
+    return system.spawn([worker = caf::actor_cast<message_listener>(self)](
+                          message_listener::pointer front) -> message_listener::behavior_type {
+      return {[=](const received_message& one) { return front->delegate(worker, one); }};
+    });
+  }
+  caf::actor consume(const message_listener& with, std::int32_t concurrency) {
+    settings.consumer.consume_thread_nums = concurrency;
+    if (!pops)
+      return caf::actor_cast<caf::actor>(*mq->spawn_consumer(settings.consumer, orders, with));
+    return caf::actor_cast<caf::actor>(*mq->spawn_pop_consumer(
+      {.from = consume_from::first_offset, .consume_thread_nums = concurrency}, orders, with));
+  }
+  call next(std::chrono::milliseconds limit = 20s) {
+    call got;
+    self->receive(
+      [&](const received_message& one) {
+        got = {std::string{one.body()}, one.reconsume_times(), self->make_response_promise()};
+        return got.promise;
+      },
+      caf::after(limit) >> [] {});
+    return got;
+  }
+  std::string finish_next() {
+    auto one = next();
+    REQUIRE_FALSE(one.body.empty());
+    one.finish();
+    return one.body;
+  }
+  std::string exit_reason_of(const caf::actor& actor) {
+    std::string reason = "it still runs";
+    self->monitor(actor);
+    self->receive([&](const caf::down_msg& down) { reason = sentence(down.reason); },
+                  caf::after(20s) >> [] {});
+    return reason;
+  }
+};
+
+TEST_CASE_FIXTURE(
+  application,
+  "actor_client: concurrency is bounded, and a slow or failed message holds up no other") {
+  SUBCASE("push") {}
+  SUBCASE("pop") { pops = true; }
+  start(4);
+  consume(listener(), 2);
+  auto slow = next();
+  auto failing = next();
+  CHECK(next(300ms).body.empty());
+  failing.promise.deliver(make_error(errc::io_error, "no database"));
+  CHECK(finish_next() == "2");
+  CHECK(finish_next() == "3");
+  slow.finish({consume_status::reconsume_later, 1});
+  auto again = next();
+  CHECK(again.body == "0");
+  CHECK(again.retries == 1);
+  again.finish();
+  mq->close();
+  CHECK(logged.count("listener-failed") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  application,
+  "actor_client: a consumer exits with its listener's reason, and its successor gets the rest") {
+  SUBCASE("push") {}
+  SUBCASE("remoting") { settings.client.protocol = client_protocol::rocketmq; }
+  SUBCASE("orderly") { settings.consumer.orderly = true; }
+  SUBCASE("broadcasting") { settings.consumer.model = message_model::broadcasting; }
+  SUBCASE("pop") { pops = true; }
+  start(3);
+  const auto first = listener();
+  const auto consumer = consume(first, 1);
+  CHECK(finish_next() == "0");
+  CHECK(next().body == "1");
+  self->send_exit(first, make_error(errc::io_error, "no database"));
+  CHECK(exit_reason_of(consumer) == "no database");
+  const auto successor = consume(listener(), 1);
+  CHECK(std::set{finish_next(), finish_next()} == std::set<std::string>{"1", "2"});
+  self->send_exit(successor, make_error(errc::io_error, "a linked actor failed"));
+  CHECK(exit_reason_of(successor) == "a linked actor failed");
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: a killed consumer can be replaced over remoting") {
+  settings.client.protocol = client_protocol::rocketmq;
+  start(1);
+  const auto consumer = consume(listener(), 1);
+  CHECK(next().body == "0");
+  self->send_exit(consumer, caf::exit_reason::kill);
+  self->wait_for(consumer);
+  consume(listener(), 1);
+  CHECK(finish_next() == "0");
+}
+
+TEST_CASE_FIXTURE(application,
+                  "actor_client: a mute listener times out, and close waits for a busy one") {
+  settings.consumer.consume_timeout = 2s;
+  start(2);
+  consume(listener(), 1);
+  CHECK(next().body == "0");
+  auto busy = next();
+  REQUIRE(busy.body == "1");
+  const auto closed = std::async(std::launch::async, [this] { mq->close(); });
+  CHECK(closed.wait_for(100ms) == std::future_status::timeout);
+  busy.finish();
+  closed.wait();
+  CHECK(logged.count("listener-slow") == 1);
+  CHECK(code_of(mq->spawn_producer().error()) == errc::client_closed);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: a batch listener gets the configured size") {
+  settings.consumer.consume_message_batch_max_size = 3;
+  start(5);
+  CHECK(code_of(mq->spawn_consumer("billing", "orders", listener()).error())
+        == errc::invalid_parameter);
+  REQUIRE(mq->spawn_consumer("billing", "orders", caf::actor_cast<batch_listener>(self)).engaged());
+  for (const std::size_t size : {3U, 2U})
+    self->receive([&](const message_batch& batch) -> consume_outcome {
+      CHECK(batch.messages.size() == size);
+      return consume_status::success;
+    });
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: each producer of a group gets its replies") {
+  SUBCASE("native") {}
+  SUBCASE("remoting") { settings.client.protocol = client_protocol::rocketmq; }
+  start(1);
+  const auto first = *mq->spawn_producer();
+  const auto second = *mq->spawn_producer();
+  const auto pricing = system.spawn([first]() -> message_listener::behavior_type {
+    return {[first](const received_message& request) -> consume_outcome {
+      caf::anon_send(first, send_reply{request, "12.50"});
+      return consume_status::success;
+    }};
+  });
+  consume(pricing, 1);
+  const send_request request{{{"orders"}, "a book"}, 10s, {}};
+  for (const auto& one : {first, second, first})
+    CHECK(error_of<received_reply>(one, request) == errc::none);
+  CHECK(error_of<producer_closed>(second, close_producer{}) == errc::none);
+  CHECK(error_of<received_reply>(first, request) == errc::none);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: sends and listeners are traced") {
+  settings.client.enable_trace = true;
+  start(1);
+  consume(listener(), 1);
+  finish_next();
+  mq->close();
+  settings.client.enable_trace = false;
+  start(0);
+  REQUIRE(mq->spawn_consumer("auditors", "RMQ_SYS_TRACE_TOPIC", listener()).engaged());
+  const auto traces = finish_next() + finish_next() + finish_next();
+  for (const auto* kind : {"Pub", "SubBefore", "SubAfter"})
+    CHECK(traces.find(kind) != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: a full producer refuses sends until there is room") {
+  SUBCASE("messages") { settings.producer.back_pressure_for_async_send_num = 10; }
+  SUBCASE("bytes") { settings.producer.back_pressure_for_async_send_size = 1 << 20; }
+  start(0);
+  const auto shop = *mq->spawn_producer();
+  const send_message order{{{"orders"}, std::string(4'000, 'x')}, {}, {}};
+  for (int i = 0; i < 300; ++i)
+    REQUIRE(error_of<sent_message>(shop, order) == errc::none);
+  server.stop();
+  for (int i = 0; i < 300; ++i)
+    caf::anon_send(shop, order);
+  self->send(shop, send_message_oneway{order.content});
+  self->send(shop, send_message_oneway{order.content});
+  CHECK(error_of<sent_message>(shop, order) == errc::system_busy);
+  mq->close();
+  CHECK(logged.count("oneway-dropped") == 1);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: wrong settings are refused") {
+  start(0);
+  for (const auto& why :
+       {mq->spawn_producer({.compress_type = "zip"}).error(),
+        mq->spawn_consumer("no group", "orders", listener()).error(),
+        mq->spawn_consumer("billing", "no topic", listener()).error(),
+        mq->spawn_consumer("billing", "orders", message_listener{}).error(),
+        mq->spawn_consumer({.consume_thread_nums = 0}, orders, listener()).error(),
+        mq->spawn_pop_consumer({}, {}, listener()).error(),
+        mq->spawn_pop_consumer({.invisible_time = 0s}, orders, listener()).error(),
+        spawn_consumer(system, {}).error(),
+        spawn_native_connector(system, {.access_key = "shop"}).error()})
+    CHECK_MESSAGE(code_of(why) == errc::invalid_parameter, sentence(why));
+  std::ofstream{directory / "typo.json"} << R"({"client": {"useTSL": true}})";
+  for (const auto* file : {"typo.json", "missing.json", "."})
+    CHECK_THROWS_AS(read_client_settings(directory / file), std::invalid_argument);
+  caf::actor_system_config plain;
+  caf::actor_system unprepared{plain};
+  CHECK_THROWS_AS(actor_client(unprepared, settings), std::invalid_argument);
+}
+
+TEST_CASE_FIXTURE(application, "spawn_client: it refuses what its connector would ignore") {
+  auto expected = errc::no_permission;
+  SUBCASE("TLS") { settings.client.use_tls = true; }
+  SUBCASE("a user") { settings.client.access_key = "shop"; }
+  SUBCASE("nothing") { expected = errc::none; }
+  settings.client.mq_client_api_timeout = 1s;
+  const auto connector = spawn_connector(system, 3s);
+  const auto routes = spawn_client(system, settings.client, connector, system_random());
+  CHECK(error_of<cluster_info>(routes, get_cluster_info{}) == expected);
+  self->send_exit(routes, caf::exit_reason::user_shutdown);
+  self->send_exit(connector, caf::exit_reason::user_shutdown);
+}
+
+TEST_CASE_FIXTURE(application, "pull_consumer: wakeup ends one poll") {
+  start(1);
+  pull_consumer consumer{client{settings.client}};
+  REQUIRE(consumer.subscribe("orders"));
+  consumer.wakeup();
+  CHECK(consumer.poll(60s)->empty());
+  CHECK(consumer.poll(60s)->size() == 1);
+  const auto polled = std::async(std::launch::async, [&] { return consumer.poll(60s); });
+  CHECK(polled.wait_for(100ms) == std::future_status::timeout);
+  consumer.wakeup();
+  CHECK(polled.wait_for(20s) == std::future_status::ready);
+}
+
+} // namespace actor_client_test
