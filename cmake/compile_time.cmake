@@ -38,6 +38,8 @@ function(cafmq_compile_together target)
     get_filename_component(folder "${path}" DIRECTORY)
     if(folder MATCHES "/gateway/grpc$")
       # It stays apart, so that no other unit reads the headers of protobuf.
+    elseif(path MATCHES "^${server_files}")
+      set(folder runtime/server)
     elseif(folder MATCHES "^runtime/cli/(scenario|local_cluster|deployment)$")
       set(folder runtime/cli/clusters) # only these commands read the headers of the simulator
     elseif(folder MATCHES "^(${whole_trees})/" AND NOT folder STREQUAL runtime/cli/terminal) # tests link that without main()

@@ -7,6 +7,7 @@ enable_testing()
 # One folder an example, one program each; each starts what it needs by itself and ends with 0 when it saw what it promises.
 file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.cpp)
 list(FILTER sources EXCLUDE REGEX "^service/") # several files, see there
+list(FILTER sources EXCLUDE REGEX "^actor_")
 find_package(SQLite3)
 if(NOT SQLite3_FOUND)
   message(STATUS "SQLite is not installed (libsqlite3-dev), so the example of transactions is left out")
@@ -23,3 +24,11 @@ if(SQLite3_FOUND)
   target_link_libraries(transactions PRIVATE SQLite::SQLite3)
 endif()
 add_subdirectory(service)
+
+# These are only clients. They use the cluster that CAFMQ_CONFIG names.
+foreach(name actor_client actor_service)
+  add_executable(${name} ${name}/${name}.cpp)
+  target_link_libraries(${name} PRIVATE cafmq::client)
+endforeach()
+set_target_properties(actor_service PROPERTIES RUNTIME_OUTPUT_DIRECTORY actor_drill)
+file(COPY actor_service/drill.json actor_service/check DESTINATION actor_drill)

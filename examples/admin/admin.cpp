@@ -10,7 +10,7 @@ namespace {
 template <class T>
 T must(cafmq::result<T> outcome) {
   if (outcome) return std::move(*outcome);
-  std::cerr << outcome.sentence() << '\n';
+  std::cerr << outcome.message() << '\n';
   std::exit(1);
 }
 

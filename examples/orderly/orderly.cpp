@@ -22,8 +22,8 @@ int main() {
     for (int customer = 0; customer < customers; ++customer) {
       auto name = "customer " + std::to_string(customer);
       if (auto sent = producer.send({{"orders"}, name + ", step " + std::to_string(step)}, name);
-          !sent) {
-        std::cerr << sent.sentence() << '\n';
+          !sent || sent->status() != cafmq::send_status::send_ok) {
+        std::cerr << (sent ? name_of(sent->status()) : sent.message()) << '\n';
         return 1;
       }
     }
@@ -56,7 +56,7 @@ int main() {
     return cafmq::consume_status::success;
   });
   if (auto started = consumer.start(); !started) {
-    std::cerr << started.sentence() << '\n';
+    std::cerr << started.message() << '\n';
     return 1;
   }
   for (int count = done; count < customers * steps; count = done)

@@ -17,8 +17,8 @@ int main() {
     cafmq::message m{{"orders"}, "order " + std::to_string(i)};
     m.set("TAGS", i % 2 == 0 ? "paid" : "open");
     auto sent = producer.send(m);
-    if (!sent) {
-      std::cerr << sent.sentence() << '\n';
+    if (!sent || sent->status() != cafmq::send_status::send_ok) {
+      std::cerr << (sent ? name_of(sent->status()) : sent.message()) << '\n';
       return 1;
     }
     std::cout << "sent " << sent->msg_id() << " to queue " << sent->queue().id.value << '\n';
@@ -31,7 +31,7 @@ int main() {
   cafmq::push_consumer consumer{client, settings};
   auto subscribed = consumer.subscribe("orders", "paid");
   if (!subscribed) {
-    std::cerr << subscribed.sentence() << '\n';
+    std::cerr << subscribed.message() << '\n';
     return 1;
   }
   consumer.on_message([&](std::span<const cafmq::received_message> messages) {
@@ -43,7 +43,7 @@ int main() {
     return cafmq::consume_status::success;
   });
   if (auto started = consumer.start(); !started) {
-    std::cerr << started.sentence() << '\n';
+    std::cerr << started.message() << '\n';
     return 1;
   }
   for (int count = seen; count < 5; count = seen)

@@ -52,10 +52,10 @@ billing_service::billing_service(const billing_config& config)
       producer_(client_, {.producer_group = config.group}),
       consumer_(client_, consumer_settings(config)) {
   if (auto subscribed = consumer_.subscribe("orders"); !subscribed)
-    throw std::runtime_error(subscribed.sentence());
+    throw std::runtime_error(subscribed.message());
   // consume_message_batch_max_size is 1, so each call brings one order.
   consumer_.on_message([this](auto orders) { return take(orders.front()); });
-  if (auto started = consumer_.start(); !started) throw std::runtime_error(started.sentence());
+  if (auto started = consumer_.start(); !started) throw std::runtime_error(started.message());
 }
 
 void billing_service::stop() {
@@ -107,6 +107,8 @@ void billing_service::bill(const cafmq::received_message& order) {
 }
 
 void billing_service::send(const std::string& topic, const std::string& body) {
-  if (auto sent = producer_.send({{topic}, body}); !sent)
-    throw std::runtime_error(sent.sentence()); // the order comes again
+  if (auto sent = producer_.send({{topic}, body});
+      !sent || sent->status() != cafmq::send_status::send_ok)
+    throw std::runtime_error(sent ? name_of(sent->status())
+                                  : sent.message()); // the order comes again
 }

@@ -40,7 +40,7 @@ int main() {
   settings.from = cafmq::consume_from::first_offset;
   cafmq::push_consumer billing{client, settings};
   if (auto subscribed = billing.subscribe("orders"); !subscribed) {
-    std::cerr << subscribed.sentence() << '\n';
+    std::cerr << subscribed.message() << '\n';
     return 1;
   }
   billing.on_message([&](std::span<const cafmq::received_message> orders) {
@@ -51,7 +51,7 @@ int main() {
     return cafmq::consume_status::success;
   });
   if (auto started = billing.start(); !started) {
-    std::cerr << started.sentence() << '\n';
+    std::cerr << started.message() << '\n';
     return 1;
   }
 
@@ -59,8 +59,8 @@ int main() {
   cafmq::producer shop{client};
   cafmq::message order{{"orders"}, "two chairs"};
   order.set(cafmq::property::traceparent, checkout.traceparent());
-  if (auto sent = shop.send(order); !sent) {
-    std::cerr << sent.sentence() << '\n';
+  if (auto sent = shop.send(order); !sent || sent->status() != cafmq::send_status::send_ok) {
+    std::cerr << (sent ? name_of(sent->status()) : sent.message()) << '\n';
     return 1;
   }
   const auto trace = billed_in.get_future().get();

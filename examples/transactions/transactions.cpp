@@ -105,7 +105,7 @@ void run_shop(const std::string& address, const std::string& file, int dies_at) 
       reach(3);
       return is_order ? transaction_state::commit : transaction_state::rollback;
     });
-    if (!ended) throw std::runtime_error{ended.sentence()};
+    if (!ended) throw std::runtime_error{ended.message()};
     reach(4);
   }
 }
