@@ -172,8 +172,9 @@ inbox::behavior_type pop_consumer(inbox::stateful_pointer<state> self,
   self->link_to(source);
   self->set_exit_handler([=](const caf::exit_msg& exit) { self->state.close(exit.reason); });
   self->set_down_handler([=](const caf::down_msg& down) {
-    log::warn("listener-died", "the listener of group ", log::as{"group", config.consumer_group},
-              " died, so the consumer closes");
+    if (down.reason)
+      log::warn("listener-died", "the listener of group ", log::as{"group", config.consumer_group},
+                " died, so the consumer closes");
     self->state.close(down.reason);
     self->state.calls->abandon();
   });

@@ -108,8 +108,9 @@ bool consumer_state::is_turned_away(const broker_name& broker, const caf::error&
 
 void consumer_state::lost(const caf::actor_addr& who, const caf::error& reason) {
   if (parts.listener && who == parts.listener.address()) {
-    log::warn("listener-died", "the listener of group ",
-              log::as{"group", parts.config.consumer_group}, " died, so the consumer closes");
+    if (reason)
+      log::warn("listener-died", "the listener of group ",
+                log::as{"group", parts.config.consumer_group}, " died, so the consumer closes");
     parts.listener = nullptr;
     if (!exit_reason) exit_reason = reason;
     machine->close(now()); // first, so that nothing is delivered anew
