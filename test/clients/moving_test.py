@@ -42,7 +42,7 @@ autoCreateTopicEnable=true
 """)
 
     def start_apache(self):
-        java = ["-Xmx1g", f"-Duser.home={self.folder}", "-cp", f"{sdks.apache_jars()}/*"]
+        java = [*sdks.JAVA[1:], "-Xmx1g", f"-Duser.home={self.folder}", "-cp", f"{sdks.apache_jars()}/*"]
         for role, file in FILES.items():
             self.start(role, program="java", arguments=[*java, f"org.apache.rocketmq.{role}.{role.title()}Startup", "-c", file],
                        ready="boot success")
@@ -56,7 +56,7 @@ autoCreateTopicEnable=true
             node.terminate(60)
 
     def client(self, classes, *arguments):
-        done = subprocess.run(["java", "-Xmx300m", *classes, "Mover",
+        done = subprocess.run([*sdks.JAVA, *classes, "Mover",
                                *map(str, arguments)], capture_output=True, text=True, check=False,
                               timeout=200, env=dict(os.environ, NAME_SERVER=f"127.0.0.1:{self.port_of['namesrv']}"))
         if done.returncode != 0 or "MISSING" in done.stdout:
