@@ -45,11 +45,9 @@ bool may_stand_for_another(const evidence& seen, const seen_event& event,
   if (!seen.of.is_strict && std::ranges::any_of(seen.run.end.audit, begins_another_log))
     return true;
   if (seen.has_slaves(queue.broker)) {
-    // No step destroys an expired message, but a restore gives its offset away.
     const auto is_known = [&](const message_fate& one) {
       return one.outcome == send_outcome::acknowledged && one.member != unknown
-             && one.queue == event.queue && one.offset == event.offset
-             && one.first(audit_entry::kind::removed) == nullptr;
+             && one.queue == event.queue && one.offset == event.offset;
     };
     for (const auto* one : {&before, &after})
       if (const auto why =
@@ -58,7 +56,9 @@ bool may_stand_for_another(const evidence& seen, const seen_event& event,
         return true;
     // A member that hung may show the older one last, as a former master had it.
     const bool is_older = !is_known(after) && after.sent_at < before.sent_at;
-    if (is_known(before) && !is_older) return false;
+    // No step destroys an expired message, but a restore gives its offset away.
+    if (is_known(before) && !is_older && before.first(audit_entry::kind::removed) == nullptr)
+      return false;
   }
   const auto since = std::min(before.sent_at, after.sent_at);
   if (may_go_with_its_master(seen, queue, since, event.at)) return true;
