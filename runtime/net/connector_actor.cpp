@@ -9,7 +9,9 @@
 #include <map>
 #include <set>
 #include <sys/socket.h>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "actors/client/remoting/apache_server_actor.hpp"
 #include "actors/client/routing/connector_settings.hpp"
@@ -207,6 +209,11 @@ struct connector_state {
     bool is_name_server = false;
   };
   std::map<std::string, proxy> apache_servers; ///< by address
+
+  /// The requests that wait for the one dial of each address.
+  template <class Link>
+  using dials = std::map<std::string, std::vector<caf::typed_response_promise<Link>>>;
+  std::tuple<dials<name_server_link>, dials<broker_link>, dials<controller_link>> open_dials;
 };
 
 using node_connector_inbox = connector_handle::extend_with<proxy_owner>;
@@ -225,8 +232,19 @@ caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& 
   const bool was_apache = known != servers.end();
   if (was_apache && !known->second.handle) servers.erase(known);
   auto promise = self->make_response_promise<Link>();
+  // Otherwise the handshakes of repeated requests pile up at a slow peer, and keep it slow.
+  auto* open = &std::get<connector_state::dials<Link>>(self->state.open_dials);
+  auto& waiting = (*open)[to.address];
+  waiting.push_back(promise);
+  if (waiting.size() > 1) return promise;
+  const auto respond = [open, address = to.address](auto outcome) {
+    const auto ended = open->extract(address);
+    for (auto& one : ended.mapped())
+      one.deliver(decltype(outcome){outcome});
+  };
   const dial_job job{terms, self->ctrl(), was_apache};
-  promise.delegate(self->spawn<caf::detached>(dialer_actor, job), to);
+  make_request(self, self->spawn<caf::detached>(dialer_actor, job), caf::infinite, to)
+    .then([=](const Link& link) { respond(link); }, [=](const caf::error& why) { respond(why); });
   return promise;
 }
 
@@ -252,6 +270,7 @@ node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
   self->set_exit_handler([=](const caf::exit_msg& exit) {
     for (const auto& [address, proxy] : std::exchange(self->state.apache_servers, {}))
       if (proxy.handle) self->send_exit(proxy.handle, exit.reason);
+    self->state.open_dials = {}; // the promises refer to this actor
     self->quit(exit.reason);
   });
   return {

@@ -62,12 +62,15 @@ void link_verifier::run() {
   while (take_arrivals()) {
     sockets = {{wake_, POLLIN, 0}};
     for (const auto& one : pending_)
-      sockets.push_back(one.connection->interest());
+      sockets.emplace_back(one.connection->interest()).events |= POLLRDHUP;
     ::poll(sockets.data(), sockets.size(), tick_ms);
     const auto now = std::chrono::steady_clock::now();
     auto socket = sockets.begin();
     for (auto one = pending_.begin(); one != pending_.end();) {
-      bool stays = (++socket)->revents == 0 || advance(*one);
+      // A handshake is expensive, and a dialer that has waited for long may have given up.
+      const bool is_late = now > one->deadline - limits_.handshake_time + std::chrono::seconds{1};
+      const auto events = (++socket)->revents;
+      bool stays = events == 0 || (!(is_late && (events & POLLRDHUP) != 0) && advance(*one));
       if (stays && now > one->deadline) {
         refusals_.native_refused(one->peer, "it did not finish the TLS handshake in time");
         stays = false;

@@ -1,6 +1,7 @@
 #include <caf/scoped_actor.hpp>
 #include <doctest/doctest.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -33,6 +34,12 @@ public:
   }
   ~mute_listener() { ::close(fd_); }
   std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
+  int count_connections() const {
+    int count = 0;
+    for (pollfd waiting{fd_, POLLIN, 0}; ::poll(&waiting, 1, 0) == 1; ++count)
+      ::close(::accept(fd_, nullptr, nullptr));
+    return count;
+  }
 
 private:
   int fd_;
@@ -134,6 +141,22 @@ TEST_CASE_FIXTURE(fixture, "publish: a port that is taken is told by name") {
   REQUIRE_FALSE(second);
   CHECK(code_of(second.error()) == errc::io_error);
   CHECK(sentence(second.error()).find(std::to_string(*first)) != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(fixture, "connector: requests for one address share the dial that is open") {
+  const mute_listener slow;
+  const visit here;
+  caf::scoped_actor self{*near};
+  for (int round = 0; round < 2; ++round) {
+    auto first = self->request(connector, 10s, connect_broker{slow.address()});
+    auto second = self->request(connector, 10s, connect_broker{slow.address()});
+    for (auto* request : {&first, &second})
+      request->receive([](const broker_link&) { FAIL("it has no link"); },
+                       [](const caf::error& why) {
+                         CHECK(sentence(why).find("does not respond") != std::string::npos);
+                       });
+    CHECK(slow.count_connections() == 1);
+  }
 }
 
 } // namespace connector_actor_test
