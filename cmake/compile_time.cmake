@@ -4,7 +4,7 @@
 set(cold_folders config actors/controller actors/name_server actors/broker/drain actors/broker/metadata_store
     actors/broker/producer_group actors/broker/cluster_sync
     actors/client/routing runtime/admin runtime/cli runtime/console runtime/format runtime/metrics runtime/node runtime/storage
-    runtime/backup runtime/tier runtime/testing)
+    runtime/backup runtime/deployment runtime/tier runtime/testing)
 list(JOIN cold_folders "|" cold_folders)
 if(standalone AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   set(cold_flags "-O1 -g0")

@@ -45,7 +45,8 @@ if(TARGET cafmq_program)
   install(FILES cmake/package/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME cafmq)
   install(FILES cmake/package/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions RENAME _cafmq)
   install(DIRECTORY config/scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/cafmq)
-  install(DIRECTORY examples/drill DESTINATION ${CMAKE_INSTALL_DATADIR}/cafmq USE_SOURCE_PERMISSIONS OPTIONAL)
+  install(DIRECTORY examples/drill DESTINATION ${CMAKE_INSTALL_DATADIR}/cafmq USE_SOURCE_PERMISSIONS
+          REGEX "/drill/(cluster|lib|[.]gitignore|.*[.]html)$" EXCLUDE) # a tried drill has keys and jars
   find_program(PYTHON3 python3)
   mark_as_advanced(PYTHON3)
   if(PYTHON3) # manual pages, from what --help says

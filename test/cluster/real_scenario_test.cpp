@@ -90,6 +90,7 @@ TEST_CASE("real_stage: what only virtual time can do is refused before anything 
 TEST_CASE("real_stage: orderly remoting consumers get their locks and survive a broker crash") {
   const cafmq::test::temporary_directory folder;
   auto what = shop_story();
+  what.has_route_push = true;
   for (auto& client : what.clients) {
     client.settings = {"protocol=ROCKETMQ", "pollNameServerInterval=500",
                        "persistConsumerOffsetInterval=200"};

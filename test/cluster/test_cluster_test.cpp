@@ -59,5 +59,26 @@ TEST_CASE("test_cluster: on real time links fail, and consumers leave and come b
   CHECK_THROWS_AS(cluster.fill_disk("broker-a"), std::invalid_argument);
 }
 
+TEST_CASE("test_cluster: another replica takes over from a killed master") {
+  for (const bool is_real : {false, true}) {
+    CAPTURE(is_real);
+    std::mutex guard;
+    std::set<std::string> bodies;
+    test_cluster cluster{{.real_time = is_real, .program = test::program, .replicas = 3}};
+    cluster.create_topic("orders");
+    cluster.send({{"orders"}, "before"});
+    cluster.kill(cluster.master_of("broker-a"));
+    CHECK(cluster.master_of("broker-a") != "broker-a");
+    cluster.consume("billing", "orders", [&](auto messages) {
+      const std::lock_guard lock{guard};
+      bodies.emplace(messages.front().body());
+      return consume_status::success;
+    });
+    cluster.send({{"orders"}, "after"});
+    cluster.settle();
+    CHECK(bodies == std::set<std::string>{"after", "before"});
+  }
+}
+
 } // namespace
 } // namespace cafmq::test_cluster_test

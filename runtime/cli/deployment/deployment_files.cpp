@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "config/config_check.hpp"
-#include "runtime/cli/security/secured_settings.hpp"
+#include "runtime/deployment/node_wiring.hpp"
 
 // CMake says where the embedded files are: CAFMQ_SOURCE_DIR.
 #define CAFMQ_EMBED(name, path)                                                                    \
@@ -51,69 +51,42 @@ int console_port_of(const cluster_layout& layout, const std::string& node) {
   return console_port + (node == name_server_node ? 0 : 1 + place_of(layout, node));
 }
 
-void set_name_server(const cluster_layout& layout, const layout_machine& machine,
-                     ordered_json& file) {
-  const auto& advertised = layout.balancer.empty() ? machine.host : layout.balancer;
-  file["namesrv"].update({{"bindAddress", bind_address_of(machine)},
-                          {"listenPort", name_server_port},
-                          {"proxyListenPort", proxy_port},
-                          {"proxyAdvertisedAddress", at_port(advertised, proxy_port)}});
-  if (machine.controller_id == 0) {
-    file.erase("controller");
-    return;
-  }
-  auto& controller = file["controller"];
-  controller.update({{"bindAddress", bind_address_of(machine)},
-                     {"listenPort", controller_port},
-                     {"controllerId", machine.controller_id}});
-  controller.emplace("controllerStorePath", "/var/lib/cafmq/controller");
-  // The first set stays in the files of its members, which may restart before it is replaced.
-  if (!layout.has_replaced_controller())
-    controller["controllerPeers"] = controllers_in(layout);
-  else
-    controller["controllerJoin"] = true;
-  if (machine.controller_id > std::int64_t{cluster_layout::replicas})
-    controller.erase("controllerPeers");
+site_wiring wiring_of(const cluster_layout& layout) {
+  site_wiring site{{},
+                   controllers_in(layout),
+                   layout.has_replaced_controller(),
+                   layout.site,
+                   layout.is_second_site};
+  for (const auto& one : layout.machines)
+    site.name_servers.push_back(at_port(one.host, name_server_port));
+  for (const auto& host : layout.other_hosts)
+    site.other_name_servers.push_back(at_port(host, name_server_port));
+  return site;
 }
 
-void set_broker(const cluster_layout& layout, const layout_machine& machine,
-                const std::string& name, ordered_json& file) {
-  const auto place = place_of(layout, name);
-  const auto& hosts = layout.brokers[static_cast<std::size_t>(place)].hosts;
-  std::vector<std::string> name_servers;
-  name_servers.reserve(layout.machines.size());
-  for (const auto& one : layout.machines)
-    name_servers.push_back(at_port(one.host, name_server_port));
-  auto& broker = file["broker"];
-  const auto set_or_erase = [&](const char* key, const std::string& value) {
-    if (value.empty())
-      broker.erase(key);
-    else
-      broker[key] = value;
-  };
-  broker.update({{"brokerName", name},
-                 {"brokerId", std::ranges::find(hosts, machine.host) - hosts.begin() + 1},
-                 {"bindAddress", bind_address_of(machine)},
-                 {"listenPort", first_broker_port + 10 * place},
-                 {"vipListenPort", first_broker_port + 10 * place - 2},
-                 {"namesrvAddr", name_servers},
-                 {"controllerAddr", controllers_in(layout)}});
-  set_or_erase("brokerIP1", machine.address);
-  set_or_erase("advertisedHost", machine.host == machine.address ? "" : machine.host);
-  set_or_erase("zoneName", machine.zone);
-  if (!layout.site.empty()) {
-    auto others = layout.other_hosts;
-    for (auto& one : others)
-      one = at_port(one, name_server_port);
-    broker.update({{"siteName", layout.site},
-                   {"asyncLearner", layout.is_second_site},
-                   {"otherSiteNamesrvAddr", others}});
+node_wiring wiring_of(const cluster_layout& layout, const layout_machine& machine,
+                      const std::string& node) {
+  node_wiring wiring{.bind_address = bind_address_of(machine),
+                     .console_port = console_port_of(layout, node)};
+  if (node == name_server_node) {
+    const auto& advertised = layout.balancer.empty() ? machine.host : layout.balancer;
+    wiring.name_server = {name_server_port, proxy_port, at_port(advertised, proxy_port)};
+    if (machine.controller_id != 0)
+      wiring.controller = {machine.controller_id, controller_port, "/var/lib/cafmq/controller"};
+    return wiring;
   }
-  broker.emplace("brokerRole", "SYNC_MASTER");
-  broker.emplace("minInSyncReplicas", 2);
-  broker.emplace("autoCreateTopicEnable", false);
-  file["store"].emplace("storePathRootDir", "/var/lib/cafmq/" + name);
-  if (!layout.tier.empty()) file["store"].emplace("tieredStoreFilePath", layout.tier);
+  const auto place = place_of(layout, node);
+  const auto& hosts = layout.brokers[static_cast<std::size_t>(place)].hosts;
+  wiring.replica = {.broker = node,
+                    .id = std::ranges::find(hosts, machine.host) - hosts.begin() + 1,
+                    .port = first_broker_port + 10 * place,
+                    .vip_port = first_broker_port + 10 * place - 2,
+                    .address = machine.address,
+                    .host = machine.host == machine.address ? "" : machine.host,
+                    .zone = machine.zone,
+                    .store = "/var/lib/cafmq/" + node,
+                    .tier = layout.tier};
+  return wiring;
 }
 
 } // namespace
@@ -132,18 +105,13 @@ std::string controller_address(const layout_machine& machine) {
 std::string node_text(const cluster_layout& layout, const layout_machine& machine,
                       const std::string& node, const std::string& before) {
   const auto former = ordered_json::parse(before);
-  auto file = former;
-  if (node == name_server_node)
-    set_name_server(layout, machine, file);
-  else
-    set_broker(layout, machine, node, file);
-  if (!layout.site.empty())
-    file["node"].update(
-      {{"clusterTlsNodeNames", layout.is_second_site ? second_site_node_name : default_node_name},
-       {"clusterTlsLearnerNames",
-        layout.is_second_site ? default_node_name : second_site_node_name}});
-  file["console"].update(
-    {{"bindAddress", bind_address_of(machine)}, {"listenPort", console_port_of(layout, node)}});
+  auto file =
+    ordered_json::parse(wired_text(before, wiring_of(layout, machine, node), wiring_of(layout)));
+  if (node != name_server_node) {
+    file["broker"].emplace("brokerRole", "SYNC_MASTER");
+    file["broker"].emplace("minInSyncReplicas", 2);
+    file["broker"].emplace("autoCreateTopicEnable", false);
+  }
   file["console"].emplace("useTLS", true);
   return file == former ? before : file.dump(2) + "\n";
 }

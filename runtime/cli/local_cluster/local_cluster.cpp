@@ -116,6 +116,7 @@ std::vector<local_cluster::node> local_cluster::nodes_of(const std::string& fold
   client_.use_tls = all_require_tls;
   client_.tls_if_offered = !all_require_tls && !client_.tls_cert_path.empty();
   if (!faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(faults));
+  std::stable_partition(nodes.begin(), nodes.end(), std::not_fn(&node::is_broker));
   std::stable_partition(nodes.begin(), nodes.end(), std::mem_fn(&node::is_name_server));
   return nodes;
 }

@@ -69,10 +69,10 @@ bool print_nodes(const local_options& options,
 
 /// Creates the topics of a scenario and says so. Returns whether all went well.
 bool add_topics(const local_options& options, const scenario::story& of,
-                const std::string& name_servers) {
+                const client_config& as_operator) {
   text_table table{{"topic", "queues", "result"}};
   bool is_well = true;
-  for (const auto& [topic, queues, problem] : create_topics(of, name_servers)) {
+  for (const auto& [topic, queues, problem] : create_topics(of, as_operator)) {
     is_well &= problem.empty();
     if (options.json)
       print(json_line{}.text("topic", topic).number("queues", queues).text("problem", problem).str()
@@ -86,17 +86,18 @@ bool add_topics(const local_options& options, const scenario::story& of,
 exit_code start_cluster(const local_options& options) {
   auto cluster = options.cluster();
   scenario::story story;
+  client_config topic_creator;
   auto folder = options.place;
   if (options.is_scenario()) {
     auto read = scenario::read_story(read_file(options.place), options.place);
     if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
     story = std::move(read.what);
     folder = cluster.data() + "/nodes";
-    write_configurations(story, folder);
+    topic_creator = write_configurations(story, folder);
   }
   bool is_well = print_nodes(options, cluster.start(folder));
   if (is_well) await_failover_ready(cluster);
-  if (is_well) is_well = add_topics(options, story, cluster.name_servers());
+  if (is_well) is_well = add_topics(options, story, topic_creator);
   if (!options.json) {
     const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
     if (!cluster.client().tls_cert_path.empty() && std::filesystem::exists(as_operator))
@@ -104,6 +105,8 @@ exit_code start_cluster(const local_options& options) {
             + "'\n");
     else if (!cluster.name_servers().empty())
       print("\nTo use it:   export NAMESRV_ADDR='" + cluster.name_servers() + "'\n");
+    if (story.has_users || story.proxies)
+      print("Applications: the address and user in " + folder + "/security/admin.json\n");
     print("To stop it:  cafmq cluster stop " + options.place
           + (options.data.empty() ? "" : " --data " + options.data)
           + "\nLogs:        " + cluster.data() + "\n");
@@ -154,7 +157,7 @@ void add_local_cluster_commands(CLI::App& cluster, action& chosen) {
   start->footer(
     "The nodes keep running after the command exits. Repeat it to start those that have stopped.\n"
     "Example directories are in config/defaults, such as config/defaults/multi-master.\n"
-    "For a scenario it starts the name servers and brokers, and creates the topics. To run the "
+    "For a scenario it starts all nodes, and creates the topics. To run the "
     "scenario's steps, use cafmq scenario run.");
   start->callback([&chosen, local] { chosen = [local] { return start_cluster(*local); }; });
 

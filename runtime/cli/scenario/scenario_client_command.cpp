@@ -3,8 +3,10 @@
 #include <filesystem>
 #include <memory>
 
+#include "config/config_reader.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/testing/scenario/real/played_client.hpp"
+#include "runtime/testing/scenario/real/process_tree.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 
 namespace cafmq::program {
@@ -14,7 +16,7 @@ namespace {
 struct client_of_story {
   std::string name;
   std::string file;
-  std::vector<std::string> name_servers;
+  std::string configuration;
   std::int64_t first_number = 0;
 };
 
@@ -25,7 +27,9 @@ exit_code play(const client_of_story& options) {
   const auto found = std::ranges::find(clients, options.name, &scenario::client_role::name);
   if (found == clients.end())
     throw command_failed(exit_code::wrong_use, options.file + " has no client " + options.name);
-  scenario::play_client({*found, options.name_servers, options.first_number,
+  const auto values =
+    usable(read_settings(read_file(options.configuration), options.configuration));
+  scenario::play_client({*found, values.client, options.first_number,
                          std::filesystem::path{options.file}.parent_path() / "offsets"});
   return exit_code::ok;
 }
@@ -38,10 +42,19 @@ void add_scenario_client_command(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("scenario-client", "Run a client of a scenario")->group("");
   command->add_option("NAME", options->name, "Its name in the scenario")->required();
   command->add_option("--story", options->file, "The scenario")->required();
-  command->add_option("--name-server", options->name_servers, "host:port; repeat for each one")
-    ->required();
+  command->add_option("--config", options->configuration, "How it reaches the cluster")->required();
   command->add_option("--first", options->first_number, "The number of a sender's first message");
   command->callback([&chosen, options] { chosen = [options] { return play(*options); }; });
+
+  auto words = std::make_shared<std::vector<std::string>>();
+  auto* program =
+    app.add_subcommand("scenario-program", "Supervise a program of a scenario")->group("");
+  program->add_option("WORD", *words, "Of the command, each behind a colon")->required();
+  program->callback([&chosen, words] {
+    for (auto& word : *words)
+      word.erase(0, 1);
+    chosen = [words] { return static_cast<exit_code>(scenario::supervise(*words)); };
+  });
 }
 
 } // namespace cafmq::program

@@ -126,18 +126,21 @@ exit_code play_here(const story& what, const run_origin& origin, const run_optio
   }
   const bool is_clean_range = origin.seeds.size() > 1 && played->kept_all()
                               && lost_messages(played->verdicts).empty()
-                              && failed_steps(what, played->run).empty();
+                              && failed_steps(played->as_played, played->run).empty();
   if (options.json)
-    print(run_json(what, *played, origin) + "\n");
+    print(run_json(played->as_played, *played, origin) + "\n");
   else if (is_clean_range)
-    print(summary_text(summary_of(what, played->run, played->verdicts)) + " (" + origin.range
-          + ")\nall checks passed with " + grouped(std::ssize(origin.seeds)) + " seeds\n");
+    print(summary_text(summary_of(played->as_played, played->run, played->verdicts)) + " ("
+          + origin.range + ")\nall checks passed with " + grouped(std::ssize(origin.seeds))
+          + " seeds\n");
   else
-    print(timeline(what, *played, origin) + (origin.range.empty() ? "" : origin.range + "\n"));
+    print(timeline(played->as_played, *played, origin)
+          + (origin.range.empty() ? "" : origin.range + "\n"));
   if (!options.junit.empty())
-    write_file(options.junit, junit_document(suites + junit_suite(what, *played, origin)));
+    write_file(options.junit,
+               junit_document(suites + junit_suite(played->as_played, *played, origin)));
   if (!options.report.empty()) {
-    write_file(options.report, report_page(what, *played, origin));
+    write_file(options.report, report_page(played->as_played, *played, origin));
     if (!options.json) print("the report is in " + options.report + "\n");
   }
   if (played->kept_all()) return exit_code::ok;
@@ -148,7 +151,7 @@ exit_code play_here(const story& what, const run_origin& origin, const run_optio
   if (options.shrinks) {
     const auto broken = std::ranges::find(played->verdicts, false, &verdict::is_kept);
     const auto file = options.file.substr(0, options.file.rfind(".json")) + ".smaller.json";
-    write_file(file, shrunk_story_file(what, seed, broken->promise));
+    write_file(file, shrunk_story_file(played->as_played, seed, broken->promise));
     if (!options.json)
       print("a smaller failing scenario: cafmq scenario run " + file + " --seed "
             + std::to_string(seed) + "\n");
@@ -171,12 +174,14 @@ struct seed_result {
 std::string play_seed(const story& what, std::uint64_t seed, const run_options& options) {
   const auto played = play(what, *make_virtual_stage(seed));
   if (!played) return {};
-  const auto sum = summary_of(what, played->run, played->verdicts);
+  const auto sum = summary_of(played->as_played, played->run, played->verdicts);
   std::ostringstream out;
-  out << !played->kept_all() << ' ' << sum.lost << ' ' << failed_steps(what, played->run).size()
-      << ' ' << sum.failed_sends << ' ' << sum.longest_pause.count() << ' ' << sum.reordered << ' '
-      << sum.repeated << seed_json(what, *played, seed) << '\n';
-  if (!options.junit.empty()) out << junit_suite(what, *played, origin_of(options, seed));
+  out << !played->kept_all() << ' ' << sum.lost << ' '
+      << failed_steps(played->as_played, played->run).size() << ' ' << sum.failed_sends << ' '
+      << sum.longest_pause.count() << ' ' << sum.reordered << ' ' << sum.repeated
+      << seed_json(played->as_played, *played, seed) << '\n';
+  if (!options.junit.empty())
+    out << junit_suite(played->as_played, *played, origin_of(options, seed));
   return out.str();
 }
 

@@ -92,6 +92,10 @@ story_trial try_story_apart(const scenario::story& what, std::uint64_t seed) {
 std::string shrunk_story_file(const scenario::story& failing, std::uint64_t seed,
                               const std::string& promise) {
   const auto fails = [&](const scenario::story& candidate) {
+    // The smaller file names the same folder, so it has the same nodes.
+    if (!failing.cluster_folder.empty()
+        && (candidate.brokers != failing.brokers || nodes_of(candidate) != nodes_of(failing)))
+      return false;
     // Only a long-running scenario has an operator who helps it to settle.
     return scenario::check(candidate).empty()
            && scenario::is_long_running(candidate) == scenario::is_long_running(failing)

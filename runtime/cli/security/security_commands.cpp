@@ -8,8 +8,8 @@
 #include "config/config_reader.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/local_cluster/local_cluster.hpp"
-#include "runtime/cli/security/secured_settings.hpp"
 #include "runtime/cli/security/security_folder.hpp"
+#include "runtime/deployment/secured_settings.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
 

@@ -7,7 +7,7 @@
 #include <sys/types.h>
 #include <vector>
 
-#include "runtime/cli/security/secured_settings.hpp"
+#include "runtime/deployment/secured_settings.hpp"
 #include "runtime/net/certificate.hpp"
 
 namespace cafmq::program {

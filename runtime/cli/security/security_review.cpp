@@ -7,7 +7,7 @@
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/cli/security/console_review.hpp"
-#include "runtime/cli/security/secured_settings.hpp"
+#include "runtime/deployment/secured_settings.hpp"
 #include "runtime/net/dial.hpp"
 
 namespace cafmq::program {

@@ -13,8 +13,9 @@ namespace {
 
 /// Whether its group must get each message, from a known time on.
 bool is_covered(const story& of, const client_role& client) {
-  if (!uses_grpc(client) && (uses_remoting(client) || !client.sdk.empty()) && !of.proxies)
-    return false;
+  const bool polls_routes =
+    client.sdk == "remoting" || (uses_remoting(client) && !of.has_route_push);
+  if (polls_routes && !of.proxies) return false;
   if (const auto* member = std::get_if<member_role>(&client.does))
     return member->tags == "*" && member->filter.empty() && member->lane_of.empty()
            && member->rejects_every == 0;

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "messages/errors.hpp"
+#include "runtime/testing/scenario/step_sequence.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
 
 namespace cafmq::scenario {
 
@@ -17,13 +19,23 @@ caf::expected<played_story> play(const story& what, stage& on, const play_option
     return make_error(errc::invalid_parameter, to_lines(faults));
   played_story result;
   auto& run = result.run;
-  if (auto problem = on.open(what)) return problem;
+  step_sequence steps{what};
+  result.as_played = steps.outline();
+  if (auto problem = on.open(result.as_played)) return problem;
+  const bool is_all_plain = has_only_plain_steps(what);
   const auto end =
     options.stop_at ? std::min<story_time>(*options.stop_at, what.lasts) : story_time{what.lasts};
-  for (const auto& next : what.steps) {
-    if (next.at > end) break;
+  while (steps.next() != nullptr && steps.next()->at <= end) {
+    const auto next = *steps.next();
     if (!next.point) on.pass_until(next.at); // steps for a point wait for it from the beginning
-    if (auto problem = on.act(next)) return problem;
+    const auto due = steps.take([&](const std::string& broker) { return on.master_of(broker); });
+    if (!due)
+      return make_error(errc::config_invalid, "line " + std::to_string(next.line) + ": the step at "
+                                                + to_text(next.at)
+                                                + " cannot be done: " + sentence(due.error()));
+    if (!is_all_plain) on.set_steps(result.as_played.steps = steps.known_steps());
+    for (const auto& one : *due)
+      if (auto problem = on.act(one)) return problem;
   }
   on.pass_until(end);
   run.ended = on.now();
@@ -36,7 +48,10 @@ caf::expected<played_story> play(const story& what, stage& on, const play_option
   run.healed = on.now();
   run.events = on.take_events();
   run.trace = on.trace();
-  if (!options.stop_at) result.verdicts = judge(what, run);
+  if (options.stop_at) return result;
+  auto of_applications = on.check_applications(run);
+  result.verdicts = judge(result.as_played, run);
+  std::ranges::move(of_applications, std::back_inserter(result.verdicts));
   return result;
 }
 

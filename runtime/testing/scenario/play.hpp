@@ -21,6 +21,7 @@ struct played_story {
   chronicle run;
   std::vector<verdict> verdicts;
   std::string description; ///< with `stop_at`
+  story as_played{};       ///< with the plain steps that the events refer to
   bool kept_all() const;
 };
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "runtime/testing/scenario/chronicle.hpp"
+#include "runtime/testing/scenario/judge/judgement.hpp"
 
 namespace cafmq::scenario {
 
@@ -21,6 +22,10 @@ public:
   virtual void pass_until(story_time time) = 0;
   /// Does a step now, or, where it has a point, as soon as its broker comes there.
   virtual caf::error act(const step& what) = 0;
+  /// The replica that is the master of a broker name now; empty: none that runs and is not frozen.
+  virtual std::string master_of(const std::string& broker) = 0;
+  /// Replaces the scenario's steps, when more of their targets are known. Those done stay the same.
+  virtual void set_steps(std::vector<step> steps) = 0;
   /// Takes all faults back: dead, frozen and stopped processes run again, disks have room, links
   /// work. Senders begin nothing new.
   virtual caf::error heal() = 0;
@@ -31,6 +36,8 @@ public:
   virtual std::string describe() = 0;
   /// What happened since the last call, by time.
   virtual std::vector<event> take_events() = 0;
+  /// Judges the users' programs after the run, and adds their output to it.
+  virtual std::vector<verdict> check_applications(chronicle&) { return {}; }
   virtual std::uint64_t trace() const { return 0; }
 };
 

@@ -16,33 +16,33 @@ std::string reason(const step* since) {
 
 step_course::step_course(const story& of, std::vector<config_fault>& faults)
     : of_(of), faults_(faults) {
-  const auto add = [&](const std::string& name) {
+  for (const auto& name : processes_of(of))
     processes_[name].is = is_there_at_first(of, name) ? state::running : state::dead;
-  };
-  for (const auto& name : of.name_servers)
-    add(name);
-  for (const auto& broker : of.brokers)
-    add(broker.name);
-  for (const auto& controller : controllers_of(of))
-    add(controller);
-  for (const auto& node : nodes_of_site(of, true))
-    add(node);
-  for (const auto& client : of.clients)
-    add(client.name);
   for (const auto& topic : of.topics)
     topics_[topic.name];
 }
 
 void step_course::run() {
-  for (std::size_t i = 0; i < of_.steps.size(); ++i) {
-    const auto& what = of_.steps[i];
-    const auto& form = form_of(what.what);
-    const auto path = "steps[" + std::to_string(i) + "]." + std::string{form.key};
-    if (form.of == step_object::topic)
-      follow_topic(what, path);
-    else if (form.of != step_object::groups)
-      follow(what, path);
-  }
+  for (std::size_t i = 0; i < of_.steps.size(); ++i)
+    take(of_.steps[i],
+         "steps[" + std::to_string(i) + "]." + std::string{form_of(of_.steps[i].what).key});
+}
+
+void step_course::take(const step& what, const std::string& path) {
+  if (form_of(what.what).of == step_object::topic)
+    follow_topic(what, path);
+  else if (form_of(what.what).of != step_object::groups)
+    follow(what, path);
+}
+
+std::vector<std::string> step_course::possible_targets(const step& what) const {
+  auto names = what.who;
+  std::erase_if(names, [&](const std::string& name) {
+    const auto now = processes_.find(name);
+    return now != processes_.end() && now->second.is != state::unsure
+           && !objection(what, name, now->second).empty();
+  });
+  return names;
 }
 
 std::string step_course::objection(const step& what, const std::string& name, const life& now) {

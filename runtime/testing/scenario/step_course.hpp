@@ -17,6 +17,13 @@ class step_course {
 public:
   step_course(const story& of, std::vector<config_fault>& faults);
   void run();
+  /// The next step, which must outlive it. `path` names it in faults.
+  void take(const step& what, const std::string& path);
+  /// Those of its targets to which the step could be done next.
+  std::vector<std::string> possible_targets(const step& what) const;
+  bool is_running(const std::string& name) const {
+    return processes_.at(name).is == state::running;
+  }
 
 private:
   enum class state : std::uint8_t {

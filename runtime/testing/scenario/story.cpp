@@ -26,6 +26,15 @@ bool has_sdk_clients(const story& of) {
   return std::ranges::any_of(of.clients, [](const client_role& one) { return !one.sdk.empty(); });
 }
 
+bool has_remoting_clients(const story& of) {
+  return std::ranges::any_of(of.clients, uses_remoting);
+}
+
+bool usually_checks_health(const story& of) {
+  return of.proxies || std::ranges::any_of(of.clients, uses_grpc) || !of.applications.empty()
+         || has_standby(of);
+}
+
 std::string type_of_topic(const story& of, const std::string& topic) {
   const auto found = std::ranges::find(of.topics, topic, &topic_role::name);
   return found == of.topics.end() ? std::string{} : found->type;
@@ -104,11 +113,17 @@ std::vector<std::string> values_of(const story& of, std::string_view key) {
 }
 
 bool is_there_at_first(const story& of, const std::string& process) {
-  for (const auto& one : of.steps)
-    if (std::ranges::find(one.who, process) != one.who.end()) {
-      if (one.what == deed::start) return false;
-      if (needs_process(one.what)) return true;
-    }
+  for (auto one = of.steps.begin(); one != of.steps.end(); ++one) {
+    if (std::ranges::count(one->who, process) == 0) continue;
+    if (needs_process(one->what)) return true;
+    // The start of a machine of which a part was stopped is a restart.
+    const auto stops_a_part = [&](const step& earlier) {
+      return needs_process(earlier.what)
+             && std::ranges::find_first_of(earlier.who, one->who) != earlier.who.end();
+    };
+    if (one->what == deed::start)
+      return !one->title.empty() && std::any_of(of.steps.begin(), one, stops_a_part);
+  }
   return true;
 }
 
@@ -119,19 +134,49 @@ std::vector<std::string> controllers_of(const story& of) {
   return names;
 }
 
+std::vector<std::string> all_name_servers(const story& of) {
+  auto names = of.name_servers;
+  if (has_standby(of)) std::ranges::copy(of.standby_name_servers, std::back_inserter(names));
+  return names;
+}
+
+std::vector<std::string> nodes_of(const story& of) {
+  auto names = of.name_servers;
+  std::ranges::copy(controllers_of(of), std::back_inserter(names));
+  if (has_standby(of))
+    for (const auto* standby : {&of.standby_name_servers, &of.standby_controllers})
+      std::ranges::copy(*standby, std::back_inserter(names));
+  for (const auto& broker : broker_names(of))
+    for (const auto* one : members_of(of, broker))
+      names.push_back(one->name);
+  return names;
+}
+
+std::vector<std::string> processes_of(const story& of) {
+  auto names = nodes_of(of);
+  for (const auto& client : of.clients)
+    names.push_back(client.name);
+  for (const auto& application : of.applications)
+    names.push_back(application.name);
+  return names;
+}
+
 std::vector<std::string> nodes_of_site(const story& of, bool is_standby) {
   const auto is_learner = [](const broker_role& one) {
     return setting(one.settings, "asyncLearner") == "true";
   };
   if (std::ranges::none_of(of.brokers, is_learner)) return {};
-  std::vector<std::string> result{standby_name_server, standby_controller};
-  if (!is_standby) {
-    result = controllers_of(of);
-    result.insert(result.begin(), of.name_servers.begin(), of.name_servers.end());
-  }
+  auto result = is_standby ? of.standby_name_servers : of.name_servers;
+  std::ranges::copy(is_standby ? of.standby_controllers : controllers_of(of),
+                    std::back_inserter(result));
   for (const auto& one : of.brokers)
     if (is_learner(one) == is_standby) result.push_back(one.name);
   return result;
+}
+
+std::vector<std::string> processes_at(const story& of, const std::string& end) {
+  const bool is_site = (end == first_site || end == standby_site) && has_standby(of);
+  return is_site ? nodes_of_site(of, end == standby_site) : std::vector{end};
 }
 
 bool is_in_standby_site(const story& of, const std::string& node) {

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -98,6 +99,19 @@ struct client_role {
   std::string sdk{};
 
   bool operator==(const client_role&) const = default;
+};
+
+/// A user's own program, which needs real processes.
+struct application_role {
+  std::string name;
+  std::vector<std::string> command{};
+  std::string directory{}; ///< in which it runs: that of the scenario file
+  std::string group{};     ///< whose progress is checked; empty: none
+  std::string topic{};     ///< that the group must consume; empty: those that it subscribes to
+  std::vector<std::string> check{};      ///< a command that must exit with 0 after the run
+  std::optional<std::int64_t> lag_max{}; ///< of its group, after the time to catch up
+
+  bool operator==(const application_role&) const = default;
 };
 
 /// What a step does. Nodes and clients are processes; the disk of a broker or a controller outlives
@@ -198,12 +212,14 @@ struct step {
   /// How the file has said it, if it became several steps: `mq2 is isolated`. Reports show the
   /// steps with one title and time as one.
   std::string title{};
+  story_time duration{0}; ///< after which another step ends it; 0: none does
 
   /// Wherever they stand in a file.
   bool operator==(const step& x) const {
-    return std::tie(at, point, what, who, one_way, by, amount, topic, queues, settings, file)
+    return std::tie(at, point, what, who, one_way, by, amount, topic, queues, settings, file,
+                    duration)
            == std::tie(x.at, x.point, x.what, x.who, x.one_way, x.by, x.amount, x.topic, x.queues,
-                       x.settings, x.file);
+                       x.settings, x.file, x.duration);
   }
 };
 
@@ -231,6 +247,11 @@ struct sender_expectation {
   bool operator==(const sender_expectation&) const = default;
 };
 
+/// Brokers with `asyncLearner=true` form a second site, which by default has these two nodes
+/// besides.
+inline constexpr const char* standby_name_server = "standby-name-server";
+inline constexpr const char* standby_controller = "standby-controller";
+
 /// A scenario file. A process that a step starts, before any other step ends or freezes it, is not
 /// there from the beginning; everything else is.
 struct story {
@@ -251,8 +272,23 @@ struct story {
   bool is_strict = false;
   /// Liveness: sends and deliveries pause no longer than this, although a machine stays faulty.
   std::optional<std::chrono::milliseconds> pause_max{};
-  /// gRPC clients sign their calls, as a user that may only send and consume.
+  /// Brokers demand a user, and clients sign their requests.
   bool has_users = false;
+  bool has_tls = false; ///< between real processes
+  /// The load balancer checks the name servers. A file has `usually_checks_health` by default.
+  bool has_health_checks = false;
+  /// CafMQ's remoting clients are told of new routes, as the real ones are. Otherwise they only
+  /// poll, as Apache's do. A file has `has_remoting_clients` by default.
+  bool has_route_push = false;
+  std::vector<application_role> applications{};
+
+  /// The configuration files that the nodes come from; empty: none. Only they set the rest.
+  std::string cluster_folder{};
+  std::map<std::string, std::vector<std::string>> machines{}; ///< with their nodes
+  /// By node, those of the sections node, namesrv and controller: `controller.masterLease=3000`.
+  std::map<std::string, std::vector<std::string>> other_settings{};
+  std::vector<std::string> standby_name_servers{standby_name_server};
+  std::vector<std::string> standby_controllers{standby_controller};
 
   bool operator==(const story&) const = default;
 };
@@ -261,6 +297,14 @@ struct story {
 bool uses_remoting(const client_role& client);
 bool uses_grpc(const client_role& client);
 bool has_sdk_clients(const story& of);
+/// Of CafMQ's own.
+bool has_remoting_clients(const story& of);
+/// Whether a client may connect through the load balancer.
+bool usually_checks_health(const story& of);
+/// A user's cluster may not let consumers create their groups. Lanes are created in any case.
+inline bool needs_created_group(const story& of, const member_role& consumer) {
+  return !of.cluster_folder.empty() && consumer.lane_of.empty();
+}
 bool has_lanes(const story& of);
 /// Whether the step changes the settings of a group, and so causes no redelivery.
 constexpr bool sets_flow(deed what) {
@@ -293,14 +337,20 @@ bool is_there_at_first(const story& of, const std::string& process);
 /// The processes of the controllers: `controller-1` and so on.
 std::vector<std::string> controllers_of(const story& of);
 
-/// Brokers with `asyncLearner=true` form a second site, which has these two nodes besides.
-inline constexpr const char* standby_name_server = "standby-name-server";
-inline constexpr const char* standby_controller = "standby-controller";
-/// As an end of a link, these stand for all nodes of a site.
+/// Of both sites.
+std::vector<std::string> all_name_servers(const story& of);
+/// The name servers and controllers of both sites, and then the brokers.
+std::vector<std::string> nodes_of(const story& of);
+/// The nodes, and then the clients and applications.
+std::vector<std::string> processes_of(const story& of);
+
+/// In a step, these stand for all nodes of a site.
 inline constexpr const char* first_site = "first-site";
 inline constexpr const char* standby_site = "standby-site";
 /// Empty without a second site.
 std::vector<std::string> nodes_of_site(const story& of, bool is_standby);
+/// What the end of a link stands for: the nodes of a site, or one process.
+std::vector<std::string> processes_at(const story& of, const std::string& end);
 bool is_in_standby_site(const story& of, const std::string& node);
 inline bool has_standby(const story& of) { return !nodes_of_site(of, true).empty(); }
 

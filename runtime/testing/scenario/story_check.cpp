@@ -9,11 +9,12 @@
 #include "config/field_table.hpp"
 #include "config/nearest_name.hpp"
 #include "messages/errors.hpp"
-#include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
+#include "runtime/testing/scenario/client_check.hpp"
 #include "runtime/testing/scenario/liveness_scope.hpp"
 #include "runtime/testing/scenario/name_range.hpp"
 #include "runtime/testing/scenario/step_course.hpp"
+#include "runtime/testing/scenario/step_sequence.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/story_keys.hpp"
 
@@ -49,26 +50,28 @@ public:
       fault("nameServers", "is empty, but brokers and clients need a name server");
     if (of_.brokers.empty())
       fault("brokers", R"(has no broker; a scenario needs one, such as "broker-a": {})");
-    if (of_.proxies && broker_names(of_).size() > 1
-        && (!has_sdk_clients(of_) || std::ranges::any_of(of_.clients, uses_remoting)))
-      fault(
-        "proxies",
-        "need a single broker name, because a scenario's clients name no broker in their requests");
+    if (of_.proxies && broker_names(of_).size() > 1 && has_remoting_clients(of_)
+        && !of_.has_route_push)
+      fault("proxies", "need a single broker name, because clients without routePush name no "
+                       "broker in their requests");
     if (of_.pause_max && (!of_.is_strict || !has_strict_cluster(of_)))
       fault("pauseAtMost", "needs a strict scenario with three name servers and three controllers");
     else if (of_.is_strict && !has_strict_cluster(of_))
       fault("strict", "needs controllers, and for each broker name three replicas with "
                       "brokerRole=SYNC_MASTER and minInSyncReplicas=2");
     for (const auto& broker : of_.brokers) {
-      check_settings("brokers." + broker.name, broker.settings, {"broker", "store"});
+      if (of_.cluster_folder.empty()) // its files are checked whole
+        check_settings("brokers." + broker.name, broker.settings, {"broker", "store"});
       check_role("brokers." + broker.name + ".", broker);
     }
     for (const auto& topic : of_.topics)
       check_topic(topic);
     for (const auto& client : of_.clients)
       check_client(client);
+    for (const auto& application : of_.applications)
+      check_application(application);
     for (std::size_t i = 0; i < of_.steps.size(); ++i)
-      check_step("steps[" + std::to_string(i) + "].", of_.steps[i]);
+      check_written_step("steps[" + std::to_string(i) + "].", of_.steps[i]);
     check_expectations();
     return std::move(faults_);
   }
@@ -117,8 +120,14 @@ private:
       disks_.push_back(controller);
     }
     if (has_standby(of_))
-      for (const auto* name : {standby_name_server, standby_controller, first_site, standby_site})
-        add_process("brokers", name);
+      for (const auto& names :
+           {of_.standby_name_servers, of_.standby_controllers, name_list{first_site, standby_site}})
+        for (const auto& name : names)
+          add_process("brokers", name);
+    for (const auto& application : of_.applications) {
+      add_process("clients." + application.name, application.name);
+      if (!application.group.empty()) groups_.push_back(application.group);
+    }
     for (const auto& client : of_.clients) {
       add_process("clients." + client.name, client.name);
       if (const auto* member = std::get_if<member_role>(&client.does))
@@ -204,121 +213,47 @@ private:
         fault(path + ".brokers", broker + " has the topics of its master; name " + name);
   }
 
-  void check_member(const std::string& path, const member_role& member) {
-    if (const auto named = check_name(group_name{member.group}); !named)
-      fault(path + "group", sentence(named.error()));
-    if (member.pops.count() > 0 && member.broadcasting)
-      fault(path + "pops", "shares messages, and a broadcasting member gets all; omit one");
-    if (member.filter.empty()) return;
-    if (member.tags != "*") fault(path + "filter", "cannot be combined with tags; omit tags");
-    if (const auto read = property_filter::parse(member.filter); !read)
-      fault(path + "filter", sentence(read.error()));
-  }
-
-  void check_deferral(const std::string& path, const sender_role& sender) {
-    if (sender.is_undecided && !sender.transactions)
-      fault(path + "undecided", R"(is for transactions; add "transactions": true)");
-    if (sender.delay_level > 0
-        && (sender.batch > 1 || sender.in_order || sender.transactions || sender.delay.count() > 0
-            || sender.asks.count() > 0))
-      fault(path + "delayLevel",
-            "cannot be combined with batch, inOrder, transactions, delay or asks");
-  }
-
-  void check_sdk(const std::string& path, const client_role& client) {
-    const auto* member = std::get_if<member_role>(&client.does);
-    if (!uses_grpc(client) && client.sdk != "remoting")
-      return fault(path + "sdk", "must be grpc or remoting");
-    if (!uses_grpc(client) && (member == nullptr || member->pops.count() == 0))
-      fault(path + "sdk", "remoting is for consumers with pops; others use the setting protocol");
-    if (!client.settings.empty())
-      fault(path + "settings", "are those of CafMQ's client; omit them or sdk");
-    if (member != nullptr) {
-      if (member->broadcasting) fault(path + "sdk", "cannot be combined with broadcasting");
-      return;
-    }
-    const auto& own = std::get<sender_role>(client.does);
-    if (own
-        != sender_role{.topic = own.topic,
-                       .every = own.every,
-                       .messages = own.messages,
-                       .body_bytes = own.body_bytes,
-                       .in_order = own.message_groups > 0,
-                       .numbered = own.numbered,
-                       .message_groups = own.message_groups,
-                       .tags = own.tags,
-                       .priorities = own.priorities})
-      fault(path + "sdk", "takes only every, messages, size, numbered, tags, priorities, and "
-                          "inOrder with messageGroups");
-  }
-
-  void check_message_groups(const std::string& path, const client_role& client) {
-    const auto& sender = std::get<sender_role>(client.does);
-    const auto type = type_of_topic(of_, sender.topic);
-    if (sender.message_groups > 0 && (!sender.in_order || sender.batch > 1))
-      fault(path + "messageGroups", "needs inOrder, and no batch");
-    if ((type == "PRIORITY") != (sender.priorities > 0))
-      fault(path + "priorities", "are needed for a topic of type PRIORITY, and only there");
-    else if (sender.priorities > 0 && (sender.in_order || sender.batch > 1))
-      fault(path + "priorities", "cannot be combined with inOrder or batch");
-    else if (!type.empty() && sender.message_groups + sender.priorities == 0)
-      fault(path + "sends", "names a topic of type " + type + "; add messageGroups");
-    if (is_compacted(of_, sender.topic) && sender.keys == 0)
-      fault(path + "sends", "names a compacted topic; add keys");
-    if (type == "LITE" && !uses_grpc(client))
-      fault(path + "sends", R"(names a topic of type LITE; add "sdk": "grpc")");
-  }
-
   void check_client(const client_role& client) {
     const auto path = "clients." + client.name + ".";
     const auto* member = std::get_if<member_role>(&client.does);
     const auto& topic = member ? member->topic : std::get<sender_role>(client.does).topic;
     if (!std::ranges::binary_search(topics_, topic))
       miss(path + (member ? "consumes" : "sends"), "topic", topic, topics_);
-    if (member) {
-      check_member(path, *member);
-      if (!member->zone.empty() && client.sdk != "remoting")
-        fault(path + "zone", R"(is for Apache's remoting client; add "sdk": "remoting")");
-      if (!member->lane_of.empty() && !std::ranges::binary_search(groups_, member->lane_of))
-        miss(path + "laneOf", "group", member->lane_of, groups_);
-    } else if (const auto& asker = std::get<sender_role>(client.does);
-               asker.asks.count() > 0
-               && (asker.batch > 1 || asker.in_order || asker.transactions
-                   || asker.delay.count() > 0)) {
-      fault(path + "asks", "is for unordered, undelayed messages that are sent one at a time; omit "
-                           "batch, inOrder, transactions and delay");
-    } else if (const auto& sender = std::get<sender_role>(client.does);
-               sender.delay.count() > 0 && (sender.batch > 1 || sender.in_order)) {
-      fault(path + "delay",
-            "is for unordered messages that are sent one at a time; omit batch and inOrder");
-    } else if (sender.transactions
-               && (sender.batch > 1 || sender.in_order || sender.delay.count() > 0)) {
-      fault(path + "transactions", "are for unordered, undelayed messages that are sent one at a "
-                                   "time; omit batch, inOrder and delay");
-    } else if (std::ranges::binary_search(groups_, client.name)) {
+    std::ranges::move(check_client_keys(of_, client), std::back_inserter(faults_));
+    if (member && !member->lane_of.empty() && !std::ranges::binary_search(groups_, member->lane_of))
+      miss(path + "laneOf", "group", member->lane_of, groups_);
+    if (!member && std::ranges::binary_search(groups_, client.name))
       fault("clients." + client.name,
             "has the name of a group, so an expectation could mean both; give it another name");
-    }
-    if (!member) check_deferral(path, std::get<sender_role>(client.does));
-    if (!member) check_message_groups(path, client);
-    if (!client.sdk.empty()) check_sdk(path, client);
-    const auto native_only = member ? member->pops : std::get<sender_role>(client.does).asks;
-    if (uses_remoting(client) && native_only.count() > 0)
-      fault(path + (member ? "pops" : "asks"),
-            "needs the native protocol; remove the setting protocol");
     check_settings(path + "settings", client.settings, {"client"});
   }
 
-  void check_step(const std::string& path, const step& what) {
+  void check_application(const application_role& application) {
+    if (!application.topic.empty() && !std::ranges::binary_search(topics_, application.topic))
+      miss("clients." + application.name + ".consumes", "topic", application.topic, topics_);
+    std::ranges::move(check_client_keys(of_, application), std::back_inserter(faults_));
+  }
+
+  void check_written_step(const std::string& path, const step& what) {
     const auto faults_before = faults_.size();
+    const auto key = path + std::string{form_of(what.what).key};
+    const auto steps = plain_steps(of_, what);
+    if (!steps) fault(key, sentence(steps.error()));
+    for (std::size_t i = 0; faults_.size() == faults_before && i < steps->size(); ++i)
+      check_step(path, key, (*steps)[i]);
+    has_wrong_steps_ |= faults_.size() > faults_before;
+  }
+
+  void check_step(const std::string& path, const std::string& key, const step& what) {
     const auto& form = form_of(what.what);
-    const auto key = path + std::string{form.key};
     if (what.at > of_.lasts)
       fault(path + (what.point ? "from" : "at"),
             to_text(what.at) + " is after the end of the scenario; it lasts " + to_text(of_.lasts));
     if (what.point && !std::ranges::binary_search(brokers_, what.point->broker))
       miss(path + "at", "broker", what.point->broker, brokers_);
-    const bool of_processes = form.of != step_object::brokers && form.of != step_object::disks;
+    const bool is_of_machine = what.what == deed::power_cut && !what.title.empty();
+    const bool of_processes =
+      is_of_machine || (form.of != step_object::brokers && form.of != step_object::disks);
     const auto& known = form.of == step_object::groups      ? groups_
                         : form.of == step_object::producers ? senders_
                         : of_processes                      ? processes_
@@ -360,7 +295,6 @@ private:
       fault(key, "is for clients with the key sdk");
     check_operator_step(path, what);
     check_tier_step(path, what);
-    has_wrong_steps_ |= faults_.size() > faults_before;
   }
 
   void check_tier_step(const std::string& path, const step& what) {
@@ -383,10 +317,6 @@ private:
       fault(path + "at", "must be a time for the step " + std::string{form.key});
     if ((what.what == deed::promote_site || what.what == deed::force_site) && !has_standby(of_))
       fault(path + std::string{form.key}, "needs a broker with the setting asyncLearner");
-    for (const auto* site : {first_site, standby_site})
-      if (form.of != step_object::links && has_standby(of_)
-          && std::ranges::count(what.who, site) > 0)
-        fault(path + std::string{form.key}, std::string{site} + " can only be the end of a link");
     if (what.what == deed::drain && broker_names(of_).size() < 2)
       fault(path + "drain", "needs a second broker name, which takes over");
     const auto is_broker = [&](const std::string& name) {
@@ -398,8 +328,18 @@ private:
       check_settings(path + "settings", what.settings, {"broker", "store"});
     if (form.amount == "file" && what.file.empty())
       fault(path + "file", R"(is empty; name a file, a folder, or a prefix such as "config/*")");
-    if (what.what == deed::switch_mode && has_sdk_clients(of_))
-      fault(path + "switch", "cannot be combined with clients that have the key sdk");
+    if (what.what == deed::switch_mode
+        && std::ranges::any_of(of_.clients, [](const client_role& one) {
+             return !one.sdk.empty() && std::holds_alternative<member_role>(one.does);
+           }))
+      fault(path + "switch", "cannot be combined with consumers that have the key sdk");
+    for (const auto& application : of_.applications)
+      if (form.of == step_object::groups && std::ranges::count(what.who, application.group) > 0) {
+        if (what.what == deed::switch_mode)
+          fault(path + "switch", "cannot change the program " + application.name);
+        if (what.what == deed::replay && application.topic.empty())
+          fault(path + "replay", "needs a topic; give " + application.name + " the key consumes");
+      }
     if (what.what != deed::switch_mode || what.by.count() == 0) return;
     for (const auto& client : of_.clients)
       if (const auto* member = std::get_if<member_role>(&client.does);
@@ -414,6 +354,13 @@ private:
     for (const auto& client : of_.clients)
       if (const auto* member = std::get_if<member_role>(&client.does); member)
         if (member->group == name) members.push_back(client.name);
+    name_list machines;
+    for (const auto& machine : machines_of(of_))
+      machines.push_back(machine.first);
+    if (members.empty() && nearest_name(name, processes_).empty() && machines.size() > 1)
+      return fault(key, "there is no process or machine " + name + "; the machines are "
+                          + joined(machines) + ", and the processes "
+                          + joined(as_ranges(processes_)));
     if (members.empty()) return miss(key, "process", name, processes_);
     fault(key, name + " is a group; name its members: " + and_joined(members));
   }
@@ -421,6 +368,8 @@ private:
   void check_expectations() {
     name_list known = groups_;
     known.insert(known.end(), senders_.begin(), senders_.end());
+    for (const auto& application : of_.applications)
+      known.push_back(application.name);
     const auto check_one = [&](const std::string& name, const name_list& of) {
       if (std::ranges::binary_search(of, name)) return;
       for (const auto& client : of_.clients)
@@ -450,6 +399,7 @@ private:
 std::vector<config_fault> check(const story& of) {
   story_checker checker{of};
   auto faults = checker.run();
+  if (!has_only_plain_steps(of)) return faults.empty() ? check_sequence(of) : faults;
   if (!checker.has_wrong_steps()) step_course{of, faults}.run();
   if (faults.empty() && of.pause_max) return check_liveness_scope(of);
   return faults;
@@ -458,6 +408,7 @@ std::vector<config_fault> check(const story& of) {
 std::vector<config_fault> check_names(const story& of) { return story_checker{of}.run(); }
 
 story without_senseless_steps(story of) {
+  if (!has_only_plain_steps(of)) return of;
   while (true) {
     std::vector<config_fault> faults;
     step_course{of, faults}.run();

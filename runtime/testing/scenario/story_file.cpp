@@ -1,11 +1,13 @@
 #include "runtime/testing/scenario/story_file.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <set>
 
 #include "config/json_tree.hpp"
 #include "config/nearest_name.hpp"
+#include "runtime/testing/scenario/cluster/cluster_folder.hpp"
 #include "runtime/testing/scenario/name_range.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 #include "runtime/testing/scenario/story_keys.hpp"
@@ -257,6 +259,7 @@ private:
     std::vector<std::string> others{std::begin(story_parts), std::end(story_parts)};
     others.emplace_back("$schema");
     read_keys(top, "", keys_of(story_), others);
+    if (const auto* cluster = top.find("cluster")) read_cluster(top, cluster->line);
     for (const auto* part : named_parts(top, "brokers"))
       add_all(read_broker(*part, "brokers." + part->key), *part, "brokers.", story_.brokers);
     for (const auto* part : named_parts(top, "topics")) {
@@ -268,6 +271,28 @@ private:
     if (const auto* steps = top.find("steps")) read_steps(*steps);
     for (const auto* part : named_parts(top, "expect"))
       read_expectation(*part, "expect." + part->key);
+    if (!top.find("healthChecks")) story_.has_health_checks = usually_checks_health(story_);
+    if (!top.find("routePush")) story_.has_route_push = has_remoting_clients(story_);
+  }
+
+  std::filesystem::path directory() const {
+    return (std::filesystem::current_path() / file_).parent_path();
+  }
+
+  void read_cluster(const json_tree& top, int line) {
+    const auto faults_before = faults_.size();
+    for (const auto* key : {"nameServers", "brokers", "controllers", "users", "tls"})
+      if (const auto* given = top.find(key))
+        fault(given->line, key, "comes from the files of cluster; omit one of the two");
+    auto& folder = story_.cluster_folder;
+    if (folder.empty()) fault(line, "cluster", "must name a folder");
+    folder = (directory() / folder).lexically_normal();
+    const bool uses_proxies = story_.proxies;
+    if (faults_.size() == faults_before)
+      for (auto& found : read_cluster_folder(folder, story_))
+        faults_.push_back({line, std::move(found)});
+    if (top.find("proxies")) story_.proxies = uses_proxies;
+    lacks_part_ |= faults_.size() > faults_before;
   }
 
   std::vector<const json_tree*> named_parts(const json_tree& top, const std::string& name) {
@@ -278,6 +303,11 @@ private:
   }
 
   void read_client(const json_tree& from, const std::string& path) {
+    if (from.find("run")) {
+      application_role application{.name = {}, .directory = directory()};
+      read_keys(from, path, keys_of(application));
+      return add_all(std::move(application), from, "clients.", story_.applications);
+    }
     client_role client{{}, {}, sender_role{}};
     const bool sends = from.find("sends");
     const bool consumes = from.find("consumes");
@@ -287,6 +317,10 @@ private:
     const bool is_member = consumes || (!sends && from.find("group"));
     if (is_member) client.does = member_role{};
     if (!sends || !consumes) read_keys(from, path, keys_of(client));
+    // An application of a secured cluster has a user, and no operator's certificate.
+    if (story_.has_tls && client.sdk.empty() && !from.find("pops") && !from.find("asks")
+        && setting(client.settings, "protocol").empty())
+      client.settings.emplace_back("protocol=ROCKETMQ");
     add_all(std::move(client), from, "clients.", story_.clients);
   }
 
@@ -396,6 +430,13 @@ private:
   }
 
   void read_expectation(const json_tree& from, const std::string& path) {
+    for (auto& application : story_.applications)
+      if (const auto keys = expectation_keys(application, from.key); !keys.empty()) {
+        read_keys(from, path, keys);
+        if (from.find("check") && application.check.empty())
+          fault(from.line, path + ".check", "needs a command, and belongs below the client's name");
+        return;
+      }
     bool is_sender = false;
     bool is_group = false;
     for (const auto& client : story_.clients)

@@ -15,8 +15,8 @@ struct read_story_result {
   std::vector<config_fault> faults; ///< all that are found, by line; with any the story is useless
 };
 
-/// Reads a scenario file. `file` is only named in faults. Each fault names the line, the key, and
-/// the nearest known key or name.
+/// Reads a scenario file. Paths in it are relative to `file`. Each fault names the line, the key,
+/// and the nearest known key or name.
 read_story_result read_story(std::string_view text, const std::string& file);
 
 /// The file for a story, as a person would write it: defaults are left out, one step a line. Read

@@ -35,7 +35,7 @@ bool is_setting(std::string_view key) {
     "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
     "siteName", "otherSiteNamesrvAddr",
-    // Scenarios have no second port, authentication or TLS.
+    // Scenarios have no second port, and the keys `users` and `tls` set the others.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",
     "tlsCertPath", "tlsKeyPath", "tlsServerName", "tlsNodeNames", "tlsIfOffered", "usersFile",
@@ -45,11 +45,15 @@ bool is_setting(std::string_view key) {
 
 std::vector<story_key> keys_of(story& of) {
   return {{"says", &of.says},
+          {"cluster", &of.cluster_folder},
           {"nameServers", &of.name_servers},
           {"controllers", &of.controllers, optional, 0, controllers_max},
           {"proxies", &of.proxies},
           {"strict", &of.is_strict},
           {"users", &of.has_users},
+          {"tls", &of.has_tls},
+          {"healthChecks", &of.has_health_checks},
+          {"routePush", &of.has_route_push},
           {"pauseAtMost", &of.pause_max, optional, 1'000, duration_max},
           {"lasts", &of.lasts, optional, 1'000, duration_max}};
 }
@@ -106,6 +110,17 @@ std::vector<story_key> keys_of(client_role& of) {
   return keys;
 }
 
+std::vector<story_key> keys_of(application_role& of) {
+  return {{"run", &of.command, required}, {"consumes", &of.topic}, {"group", &of.group}};
+}
+
+std::vector<story_key> expectation_keys(application_role& of, const std::string& name) {
+  std::vector<story_key> keys;
+  if (name == of.name) keys.push_back({"check", &of.check});
+  if (name == of.group) keys.push_back({"lagAtMost", &of.lag_max});
+  return keys;
+}
+
 std::vector<story_key> keys_of(group_expectation& of) {
   return {{"everything", &of.everything},     {"inOrder", &of.in_order},
           {"repeatsAtMost", &of.repeats_max}, {"within", &of.within},
@@ -141,6 +156,7 @@ std::vector<story_key> keys_of(step& of) {
     keys.push_back({"bytes", &of.amount, optional, 1}); // without it the seed draws
   else if (!form.amount.empty())
     keys.push_back({form.amount, &of.amount, required, 1});
+  if (form.ended_by) keys.push_back({"for", &of.duration, optional, 1});
   return keys;
 }
 

@@ -47,6 +47,9 @@ std::vector<story_key> keys_of(topic_role& of);
 std::vector<story_key> keys_of(sender_role& of);
 std::vector<story_key> keys_of(member_role& of);
 std::vector<story_key> keys_of(client_role& of); ///< of what it does, and its settings
+std::vector<story_key> keys_of(application_role& of);
+/// Those below `name` in `expect`, which may be the application, its group, both or neither.
+std::vector<story_key> expectation_keys(application_role& of, const std::string& name);
 std::vector<story_key> keys_of(group_expectation& of);
 std::vector<story_key> keys_of(sender_expectation& of);
 

@@ -1,4 +1,5 @@
 #include <charconv>
+#include <set>
 
 #include "config/field_table.hpp"
 #include "runtime/format/json_line.hpp"
@@ -199,16 +200,33 @@ std::string write_story(const story& what) {
     expectations.add(group.group, line_of(group));
   for (const auto& sender : what.senders)
     expectations.add(sender.client, line_of(sender));
-  const story plain;
+  for (auto application : what.applications) {
+    clients.add(application.name, line_of(application));
+    application_role plain{.name = application.name, .group = application.group};
+    for (const auto& name : std::set{application.name, application.group})
+      expectations.add(name,
+                       object_writer{}
+                         .add(expectation_keys(application, name), expectation_keys(plain, name))
+                         .lines());
+  }
+  const bool has_folder = !what.cluster_folder.empty();
   object_writer file;
-  if (!what.says.empty()) file.add("says", json_text(what.says));
-  if (what.name_servers != plain.name_servers)
-    file.add("nameServers", value_writer{}(&what.name_servers));
-  file.add("brokers", brokers.lines());
-  if (what.controllers != 0) file.add("controllers", value_writer{}(&what.controllers));
-  if (what.proxies) file.add("proxies", value_writer{}(&what.proxies));
-  if (what.is_strict) file.add("strict", value_writer{}(&what.is_strict));
-  if (what.has_users) file.add("users", value_writer{}(&what.has_users));
+  const auto add_if = [&](bool is_needed, const char* key, const auto& value) {
+    if (is_needed) file.add(key, value_writer{}(&value));
+  };
+  add_if(!what.says.empty(), "says", what.says);
+  add_if(has_folder, "cluster", what.cluster_folder);
+  add_if(!has_folder && what.name_servers != story{}.name_servers, "nameServers",
+         what.name_servers);
+  if (!has_folder) file.add("brokers", brokers.lines());
+  add_if(!has_folder && what.controllers != 0, "controllers", what.controllers);
+  add_if(has_folder || what.proxies, "proxies", what.proxies);
+  add_if(what.has_health_checks != usually_checks_health(what), "healthChecks",
+         what.has_health_checks);
+  add_if(what.has_route_push != has_remoting_clients(what), "routePush", what.has_route_push);
+  add_if(what.is_strict, "strict", what.is_strict);
+  add_if(!has_folder && what.has_users, "users", what.has_users);
+  add_if(!has_folder && what.has_tls, "tls", what.has_tls);
   file.add("pauseAtMost", value_writer{}(&what.pause_max));
   return file.add("topics", topics.lines())
     .add("clients", clients.lines())

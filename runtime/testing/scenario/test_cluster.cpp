@@ -46,6 +46,25 @@ void check_count(const char* of, std::int32_t count) {
                                 + std::to_string(count));
 }
 
+scenario::story scenario_of(const test_cluster_config& config) {
+  scenario::story nodes;
+  nodes.name_servers = lettered("name-server", config.name_servers);
+  nodes.controllers = config.replicas > 1 ? 3 : 0;
+  auto given = config.broker_settings;
+  const auto is_set = [&](std::string_view key) {
+    return std::ranges::any_of(given, [&](const auto& one) { return one.find(key) != one.npos; });
+  };
+  if (config.replicas > 1 && !is_set("brokerRole=")) given.emplace_back("brokerRole=SYNC_MASTER");
+  if (config.replicas > 2 && is_set("brokerRole=SYNC_MASTER") && !is_set("minInSyncReplicas="))
+    given.emplace_back("minInSyncReplicas=2");
+  for (const auto& name : lettered("broker", config.brokers)) {
+    nodes.brokers.push_back({name, given});
+    for (std::int32_t id = 2; id <= config.replicas; ++id)
+      nodes.brokers.push_back({name + "-" + std::to_string(id), {}, name});
+  }
+  return nodes;
+}
+
 } // namespace
 
 class test_cluster::inside {
@@ -53,13 +72,13 @@ public:
   explicit inside(test_cluster_config config) : config_(std::move(config)) {
     check_count("brokers", config_.brokers);
     check_count("name servers", config_.name_servers);
-    scenario::story nodes;
-    nodes.name_servers = lettered("name-server", config_.name_servers);
-    brokers_ = lettered("broker", config_.brokers);
-    for (const auto& name : brokers_)
-      nodes.brokers.push_back({name, config_.broker_settings});
+    check_count("replicas of a broker", config_.replicas);
+    const auto nodes = scenario_of(config_);
+    for (const auto& one : nodes.brokers)
+      brokers_.push_back(one.name);
     processes_ = brokers_;
     processes_.insert(processes_.end(), nodes.name_servers.begin(), nodes.name_servers.end());
+    std::ranges::move(controllers_of(nodes), std::back_inserter(processes_));
     ground_ = is_virtual() ? scenario::make_virtual_ground(config_.seed)
                            : scenario::make_real_ground(config_.program);
     expect(ground_->open(nodes));
@@ -110,6 +129,17 @@ public:
     if (!is_virtual() && who.takes.count() > 0) check_virtual("test_consumer::takes");
     expect(ground_->consume(who, std::move(listen)));
     processes_.push_back(who.name);
+  }
+
+  std::string master_of(const std::string& broker) {
+    if (const auto names = lettered("broker", config_.brokers); !holds(names, broker))
+      refuse_name(broker, names);
+    const auto deadline = ground_->now() + std::chrono::minutes{1};
+    while (ground_->now() < deadline) {
+      if (auto master = ground_->master_of(broker); !master.empty()) return master;
+      ground_->pass_until([] { return false; }, std::chrono::milliseconds{10});
+    }
+    fail(broker + " has no master");
   }
 
   std::string history() {
@@ -173,6 +203,10 @@ send_result test_cluster::send(const message& m, std::string_view key) {
 
 void test_cluster::send_async(const message& m, producer::send_callback callback) {
   inside_->ground().send_async(m, std::move(callback));
+}
+
+std::string test_cluster::master_of(const std::string& broker) {
+  return inside_->master_of(broker);
 }
 
 // -- faults ---------------------------------------------------------------------------------------

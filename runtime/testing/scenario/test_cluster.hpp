@@ -29,6 +29,9 @@ struct test_cluster_config {
   /// ports of this machine, and consumers run in threads of the test.
   bool real_time = false;
   std::string program{}; ///< for real time: the program cafmq; empty: the one in PATH
+  /// Of each broker: broker-a, broker-a-2, ... With several, controller-1 to controller-3 elect the
+  /// master, and brokers default to SYNC_MASTER; from three on also to minInSyncReplicas=2.
+  std::int32_t replicas = 1;
 };
 
 /// A consumer of a test cluster.
@@ -90,6 +93,10 @@ public:
   result<send_result> try_send(const message& m, std::string_view key = {});
   /// Returns at once; `callback` is called when it is known what became of the message.
   void send_async(const message& m, producer::send_callback callback = {});
+
+  /// The replica that is the master of a broker name, for `kill` and the others. Time passes until
+  /// there is one; throws if that takes a minute.
+  std::string master_of(const std::string& broker);
 
   /// As SIGKILL does it. A consumer's unfinished messages come again. (On real time consumers can
   /// only be stopped.)

@@ -29,6 +29,8 @@ public:
   virtual result<send_result> send(const message& m, const std::string& key) = 0;
   virtual void send_async(const message& m, producer::send_callback callback) = 0;
 
+  /// Empty: no running replica is.
+  virtual std::string master_of(const std::string& broker) = 0;
   virtual story_time now() const = 0;
   virtual bool pass_until(const std::function<bool()>& condition, story_time limit) = 0;
   /// Lets time pass until everything is consumed. Returns what is not, in a sentence.

@@ -198,10 +198,11 @@ connector_handle simulated_cluster::spawn_client_connector(machine& one) {
   const auto dialer = spawn_dialer(one.name);
   const bool has_user = !std::get<client_machine>(one.role).config.access_key.empty();
   return remote::spawn_remoting_connector(
-    system.system(), {id_of(one.name),
-                      {},
-                      [dialer] { return dialer; },
-                      has_user ? remote::routing::extended : remote::routing::as_apache});
+    system.system(),
+    {id_of(one.name),
+     {},
+     [dialer] { return dialer; },
+     has_user || has_route_push ? remote::routing::extended : remote::routing::as_apache});
 }
 
 client_id simulated_cluster::id_of(const std::string& name) const {

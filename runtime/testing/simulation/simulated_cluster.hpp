@@ -120,6 +120,8 @@ public:
   bool has_proxies = false;
   /// Nodes serve gRPC and remoting without a client of ours that needs it. Set it likewise.
   bool has_sdk_clients = false;
+  /// Remoting clients without a user are told of new routes, too. Set it likewise.
+  bool has_route_push = false;
   /// The name servers and controllers of a second site, whose brokers are the learners. Likewise.
   std::set<std::string> standby_nodes;
   event_port tell = log_event; ///< of clients that are started from now on

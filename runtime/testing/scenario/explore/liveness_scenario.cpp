@@ -24,6 +24,7 @@ class liveness_generator {
 public:
   explicit liveness_generator(std::uint64_t seed) : random_(seed * 47) {
     story_.says = "Generated from seed " + std::to_string(seed) + " of the family liveness.";
+    story_.has_route_push = seed % 2 == 1; // then our remoting clients need no proxy
   }
 
   story generate() {
@@ -31,7 +32,9 @@ public:
     add_producers();
     add_group("billing");
     if (random_.chance(50)) add_group("shipping");
-    story_.proxies = std::ranges::any_of(story_.clients, uses_balancer);
+    story_.proxies =
+      has_sdk_clients(story_) || (has_remoting_clients(story_) && !story_.has_route_push);
+    story_.has_health_checks = story_.proxies;
     story_.pause_max =
       promised_pause + (story_.proxies ? simulation::simulated_balancer::check_interval : 0s);
     add_faults();
@@ -42,10 +45,6 @@ public:
 
 private:
   enum class protocol : std::uint8_t { native, remoting, grpc };
-
-  static bool uses_balancer(const client_role& client) {
-    return uses_remoting(client) || !client.sdk.empty();
-  }
 
   // -- the cluster and its clients ----------------------------------------------------------------
   void add_cluster() {

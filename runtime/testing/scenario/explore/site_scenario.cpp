@@ -36,6 +36,7 @@ public:
       for (auto number = random_.one_of({2, 2, 3}); number > 0; --number)
         story_.brokers.push_back(
           {broker + "-standby-" + std::to_string(number), {"asyncLearner=true"}, broker});
+    story_.has_health_checks = true;
     const auto at = eventful_time();
     if (random_.chance(50))
       add({.what = deed::delay, .who = {first_site, standby_site}, .by = milliseconds{50}});

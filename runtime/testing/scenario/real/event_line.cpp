@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/format/time_text.hpp"
+#include "runtime/testing/scenario/story_file.hpp"
 
 namespace cafmq::scenario {
 
@@ -44,6 +45,14 @@ bool read_number(std::string_view text, Number& number) {
 
 } // namespace
 
+event step_done(const step& what, int index, const std::string& problem) {
+  return {.at = monotonic_now(),
+          .what = happening::step_done,
+          .who = what.who.empty() ? "" : what.who.front(),
+          .text = to_text(what) + (problem.empty() ? "" : ", but: " + problem),
+          .step = index};
+}
+
 std::string event_line(const event& what) {
   auto line = std::to_string(what.at.count());
   add_field(line, happening_names[static_cast<std::size_t>(what.what)]);
@@ -52,27 +61,28 @@ std::string event_line(const event& what) {
   add_field(line, what.place.broker);
   add_field(line, std::to_string(what.place.queue));
   add_field(line, std::to_string(what.place.offset));
+  add_field(line, std::to_string(what.position));
   add_field(line, what.text);
   return line += '\n';
 }
 
 std::optional<event> parse_event_line(std::string_view line) {
-  constexpr std::size_t field_count = 8;
+  constexpr std::size_t field_count = 9;
   const auto fields = split(line, '\t', field_count);
   if (fields.size() != field_count) return std::nullopt;
   const auto name = std::ranges::find(happening_names, fields[1]);
   event result;
   std::int64_t at = 0;
   if (name == happening_names.end() || !read_number(fields[0], at)
-      || !read_number(fields[5], result.place.queue)
-      || !read_number(fields[6], result.place.offset))
+      || !read_number(fields[5], result.place.queue) || !read_number(fields[6], result.place.offset)
+      || !read_number(fields[7], result.position))
     return std::nullopt;
   result.at = story_time{at};
   result.what = static_cast<happening>(name - happening_names.begin());
   result.message = fields[2];
   result.place.topic = fields[3];
   result.place.broker = fields[4];
-  result.text = fields[7];
+  result.text = fields[8];
   return result;
 }
 

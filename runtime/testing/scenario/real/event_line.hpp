@@ -9,6 +9,15 @@
 
 namespace cafmq::scenario {
 
+/// The clock of all events of real processes.
+inline story_time monotonic_now() {
+  return std::chrono::duration_cast<story_time>(
+    std::chrono::steady_clock::now().time_since_epoch());
+}
+
+/// The end of a step, now. `problem`: why it has not taken effect; empty: it has.
+event step_done(const step& what, int index, const std::string& problem = {});
+
 /// An event as a client's process writes it, with its line end. Tabs and line ends in texts become
 /// blanks. `who` is left out: each process has a file of its own.
 std::string event_line(const event& what);

@@ -1,5 +1,6 @@
 #include "runtime/testing/scenario/real/link_relay.hpp"
 
+#include <algorithm>
 #include <arpa/inet.h>
 #include <array>
 #include <cerrno>
@@ -11,6 +12,7 @@
 #include <optional>
 #include <poll.h>
 #include <random>
+#include <set>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <system_error>
@@ -18,6 +20,7 @@
 #include <unistd.h>
 #include <vector>
 
+#include "actors/support/thread_name.hpp"
 #include "runtime/net/file_limit.hpp"
 #include "runtime/testing/scenario/real/held_bytes.hpp"
 #include "runtime/testing/scenario/real/socket_owner.hpp"
@@ -57,6 +60,18 @@ int bound_socket(std::uint16_t port) {
   fail("no port for a relay");
 }
 
+/// A port cannot be bound while somebody listens at it. A connection would show in the node's log.
+bool has_listener(std::uint16_t port) {
+  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1; // so that the node can bind it meanwhile
+  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  const auto address = address_of(link_relay::inner_address, port);
+  const bool is_taken =
+    ::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0;
+  ::close(socket);
+  return is_taken;
+}
+
 void send_at_once(int socket) {
   const int on = 1;
   ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -80,12 +95,29 @@ struct end_point {
   bool is_broken = false;   ///< it hears nothing more either
   bool end_is_told = false; ///< to the other end
   bool is_full = false;     ///< its socket takes nothing now
+  bool is_readable = true;
+
+  bool has_work() const { return !end_is_told && (has_ended || !said.empty()); }
+};
+
+struct relay_port {
+  std::vector<link_relay::server> servers;             ///< its node, or those of a load balancer
+  std::optional<std::chrono::milliseconds> patience{}; ///< only a load balancer has it
+  std::uint16_t number = 0;
+  int reservation = -1; ///< never listens; so nobody else gets the port
+  int listener = -1;    ///< while the node is open
+  std::size_t turn = 0;
+  bool awaits_node = false; ///< which has started, and does not listen yet
 };
 
 struct connection {
   std::array<end_point, 2> ends; ///< the one that connected, then the node
-  std::uint16_t node_port = 0;
-  bool is_open = false; ///< the node's socket is there, though perhaps not connected yet
+  relay_port* dialed = nullptr;
+  std::uint16_t client_port = 0;
+  std::uint16_t node_port = 0; ///< 0: no server is chosen yet
+  steady::time_point accepted = steady::now();
+  bool has_owner = false; ///< the name of the first end was looked up
+  bool is_open = false;   ///< the node's socket is there, though perhaps not connected yet
   bool is_over = false;
 };
 
@@ -109,36 +141,51 @@ public:
     for (auto& one : connections_)
       for (auto& end : one.ends)
         if (end.socket >= 0) ::close(end.socket);
-    for (auto& [name, node] : nodes_) {
-      end(node.listener, false);
-      ::close(node.reservation);
+    for (auto& port : ports_) {
+      end(port.listener, false);
+      ::close(port.reservation);
     }
     ::close(wake_);
   }
 
-  std::uint16_t reserve(const std::string& name) {
-    const int reservation = bound_socket(0);
+  std::uint16_t reserve(relay_port port) {
+    port.reservation = bound_socket(0);
     sockaddr_in address{};
     socklen_t length = sizeof address;
-    if (::getsockname(reservation, reinterpret_cast<sockaddr*>(&address), &length) != 0)
+    if (::getsockname(port.reservation, reinterpret_cast<sockaddr*>(&address), &length) != 0)
       fail("no port for a relay");
+    port.number = ntohs(address.sin_port);
     const std::lock_guard lock{mutex_};
-    nodes_.insert_or_assign(name, node_port{ntohs(address.sin_port), reservation});
-    return ntohs(address.sin_port);
+    auto& added = ports_.emplace_back(std::move(port));
+    if (added.patience)
+      listen(added);
+    else
+      added.servers.front().port = added.number;
+    return added.number;
   }
 
-  void open(const std::string& name) {
+  void set_open(const std::string& name, bool is_open) {
     const std::lock_guard lock{mutex_};
-    auto& node = nodes_.at(name);
-    if (node.listener >= 0) return;
-    node.listener = bound_socket(node.port);
-    if (::listen(node.listener, backlog) != 0) fail("a relay cannot listen");
+    for (auto& port : ports_)
+      if (!port.patience && port.servers.front().node == name) {
+        port.awaits_node = is_open && port.listener < 0;
+        if (!is_open) end(port.listener, false);
+      }
+    follow_starting_nodes();
     wake();
   }
 
-  void close(const std::string& name) {
+  void set_health(const std::string& name, bool is_up) {
     const std::lock_guard lock{mutex_};
-    end(nodes_.at(name).listener, false);
+    auto& node = nodes_[name];
+    node.is_up = is_up;
+    node.cut_clients.clear();
+    for (const auto& [client, process] : processes_)
+      if (rules_.between(client, name).is_cut || rules_.between(name, client).is_cut)
+        node.cut_clients.insert(client);
+    for (auto& one : connections_)
+      if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name))
+        one.is_over = true;
     wake();
   }
 
@@ -154,11 +201,31 @@ public:
   }
 
 private:
-  struct node_port {
-    std::uint16_t port = 0;
-    int reservation = -1; ///< never listens; so nobody else gets the port
-    int listener = -1;    ///< while the node is open
+  struct node_state {
+    bool is_up = true;
+    std::set<std::string> cut_clients; ///< at its last health check
+
+    bool is_up_for(const std::string& client) const {
+      return is_up && !cut_clients.contains(client);
+    }
   };
+
+  void listen(relay_port& port) const {
+    if (port.listener >= 0) return;
+    port.listener = bound_socket(port.number);
+    if (::listen(port.listener, backlog) != 0) fail("a relay cannot listen");
+    wake();
+  }
+
+  /// A node that is starting must refuse connections, not take and close them.
+  void follow_starting_nodes() {
+    next_probe_ = steady::now() + std::chrono::milliseconds{5};
+    for (auto& port : ports_)
+      if (port.awaits_node && has_listener(port.number)) {
+        port.awaits_node = false;
+        listen(port);
+      }
+  }
 
   void wake() const {
     const std::uint64_t one = 1;
@@ -166,11 +233,14 @@ private:
   }
 
   void run() {
+    name_this_thread("relay");
     std::vector<pollfd> sockets;
     std::unique_lock lock{mutex_};
     while (!is_ending_) {
-      accept_all();
+      take_readiness(sockets);
+      find_owners();
       const auto now = steady::now();
+      if (now >= next_probe_) follow_starting_nodes();
       for (auto& one : connections_)
         carry(one, now);
       std::erase_if(connections_, [](const connection& one) { return one.is_over; });
@@ -183,23 +253,52 @@ private:
     }
   }
 
-  void accept_all() {
-    for (const auto& [name, node] : nodes_) {
-      if (node.listener < 0) continue;
-      while (true) {
-        sockaddr_in from{};
-        socklen_t length = sizeof from;
-        const int socket = ::accept4(node.listener, reinterpret_cast<sockaddr*>(&from), &length,
-                                     SOCK_CLOEXEC | SOCK_NONBLOCK);
-        if (socket < 0) break;
-        send_at_once(socket);
-        auto& one = connections_.emplace_back();
-        one.node_port = node.port;
-        one.ends[0].name = owner_of({ntohs(from.sin_port), node.port}, processes_);
-        one.ends[0].socket = socket;
-        one.ends[1].name = name;
-      }
+  void take_readiness(const std::vector<pollfd>& sockets) {
+    std::set<int> ready;
+    for (const auto& one : sockets)
+      if (one.revents != 0) ready.insert(one.fd);
+    for (auto& one : connections_)
+      for (auto& side : one.ends)
+        side.is_readable = ready.contains(side.socket);
+    for (auto& port : ports_)
+      if (ready.contains(port.listener)) accept_all(port);
+  }
+
+  void accept_all(relay_port& port) {
+    while (true) {
+      sockaddr_in from{};
+      socklen_t length = sizeof from;
+      const int socket = ::accept4(port.listener, reinterpret_cast<sockaddr*>(&from), &length,
+                                   SOCK_CLOEXEC | SOCK_NONBLOCK);
+      if (socket < 0) return;
+      send_at_once(socket);
+      auto& one = connections_.emplace_back();
+      one.dialed = &port;
+      one.client_port = ntohs(from.sin_port);
+      one.ends[0].socket = socket;
     }
+  }
+
+  /// That takes milliseconds, so it is done only while links differ.
+  void find_owners() {
+    if (rules_.is_uniform() || std::ranges::all_of(connections_, &connection::has_owner)) return;
+    socket_owners owners{processes_};
+    for (auto& one : connections_)
+      if (!std::exchange(one.has_owner, true))
+        one.ends[0].name = owners.owner_of({one.client_port, one.dialed->number});
+  }
+
+  void choose_server(connection& one, steady::time_point now) {
+    auto& port = *one.dialed;
+    for (auto left = port.servers.size(); left > 0; --left) {
+      const auto& next = port.servers[port.turn++ % port.servers.size()];
+      const bool listens = std::ranges::find(ports_, next.port, &relay_port::number)->listener >= 0;
+      if (port.patience && (!listens || !nodes_[next.node].is_up_for(one.ends[0].name))) continue;
+      one.ends[1].name = next.node;
+      one.node_port = next.port;
+      return;
+    }
+    one.is_over = now >= one.accepted + *port.patience;
   }
 
   link_state link(const connection& one, int from) const {
@@ -209,11 +308,12 @@ private:
   void carry(connection& one, steady::time_point now) {
     for (int from : {0, 1})
       hear(one, from, now);
-    if (!one.is_open) {
+    if (one.node_port == 0) choose_server(one, now);
+    if (!one.is_open && !one.is_over) {
       // Who has given up is not connected later; a connection needs both directions.
       if (one.ends[0].has_ended)
         one.is_over = true;
-      else if (!link(one, 0).is_cut && !link(one, 1).is_cut)
+      else if (one.node_port != 0 && !link(one, 0).is_cut && !link(one, 1).is_cut)
         connect(one);
     }
     if (one.is_open)
@@ -240,7 +340,8 @@ private:
   /// Takes what an end says.
   void hear(connection& one, int from, steady::time_point now) {
     auto& end = one.ends[from];
-    while (end.socket >= 0 && !end.has_ended && end.said.size() < held_bytes_max) {
+    while (end.is_readable && end.socket >= 0 && !end.has_ended
+           && end.said.size() < held_bytes_max) {
       const auto count = ::read(end.socket, buffer_.data(), buffer_.size());
       if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
       if (count < 0 && errno == ENOTCONN) return; // still connecting
@@ -258,8 +359,8 @@ private:
   void tell(connection& one, int from, steady::time_point now) const {
     auto& end = one.ends[from];
     auto& other = one.ends[1 - from];
-    if (end.end_is_told || link(one, from).is_cut) return;
     other.is_full = false;
+    if (!end.has_work() || link(one, from).is_cut) return;
     while (!other.is_broken) {
       const auto bytes = end.said.arrived(now);
       if (bytes.empty()) break;
@@ -284,8 +385,12 @@ private:
   int wanted(std::vector<pollfd>& sockets, steady::time_point now) const {
     sockets.assign(1, {wake_, POLLIN, 0});
     std::optional<steady::time_point> next;
-    for (const auto& [name, node] : nodes_)
-      if (node.listener >= 0) sockets.push_back({node.listener, POLLIN, 0});
+    for (const auto& port : ports_)
+      if (port.listener >= 0) sockets.push_back({port.listener, POLLIN, 0});
+    if (const auto waiting = std::ranges::find(connections_, 0, &connection::node_port);
+        waiting != connections_.end())
+      next = waiting->accepted + *waiting->dialed->patience;
+    if (std::ranges::any_of(ports_, &relay_port::awaits_node)) next = next_probe_;
     for (const auto& one : connections_)
       for (int i : {0, 1}) {
         const auto& end = one.ends[i];
@@ -294,7 +399,7 @@ private:
         const int events = (hears ? POLLIN : 0) | (end.is_full ? POLLOUT : 0);
         if (end.socket >= 0 && events != 0)
           sockets.push_back({end.socket, static_cast<short>(events), 0});
-        if (!one.is_open || end.end_is_told || other.is_full || link(one, i).is_cut) continue;
+        if (!one.is_open || !end.has_work() || other.is_full || link(one, i).is_cut) continue;
         auto due = end.said.next_arrival();
         if (!due && end.has_ended) due = now;
         if (due) next = std::min(next.value_or(*due), *due);
@@ -308,7 +413,9 @@ private:
   int wake_ = -1;
   bool is_ending_ = false;
   link_rules rules_;
-  std::map<std::string, node_port> nodes_;
+  steady::time_point next_probe_;
+  std::list<relay_port> ports_;
+  std::map<std::string, node_state> nodes_;
   std::map<std::string, pid_t> processes_;
   std::list<connection> connections_;
   std::array<char, 65'536> buffer_{};
@@ -319,9 +426,18 @@ private:
 link_relay::link_relay() : inside_(std::make_unique<inside>()) {}
 link_relay::~link_relay() = default;
 
-std::uint16_t link_relay::reserve(const std::string& node) { return inside_->reserve(node); }
-void link_relay::open(const std::string& node) { inside_->open(node); }
-void link_relay::close(const std::string& node) { inside_->close(node); }
+std::uint16_t link_relay::reserve(const std::string& node) {
+  return inside_->reserve({{server{node}}});
+}
+std::uint16_t link_relay::balance(const std::vector<server>& servers,
+                                  std::chrono::milliseconds patience) {
+  return inside_->reserve({servers, patience});
+}
+void link_relay::set_health(const std::string& node, bool is_up) {
+  inside_->set_health(node, is_up);
+}
+void link_relay::open(const std::string& node) { inside_->set_open(node, true); }
+void link_relay::close(const std::string& node) { inside_->set_open(node, false); }
 void link_relay::set_process(const std::string& name, pid_t process) {
   inside_->set_process(name, process);
 }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <sys/types.h>
+#include <vector>
 
 #include "runtime/testing/scenario/story.hpp"
 
@@ -26,9 +27,21 @@ public:
   link_relay(const link_relay&) = delete;
   link_relay& operator=(const link_relay&) = delete;
 
-  /// A port for this node. Connections are refused until it is open. Throws std::system_error.
+  /// One more port for this node. Connections are refused until it is open. Throws
+  /// std::system_error.
   std::uint16_t reserve(const std::string& node);
-  /// A dead node refuses connections.
+  struct server {
+    std::string node;
+    std::uint16_t port = 0;
+  };
+  /// The port of a TCP load balancer, at which the open and healthy servers take turns. If there is
+  /// none, a connection waits for `patience`. A client's link to a server stands for the
+  /// balancer's.
+  std::uint16_t balance(const std::vector<server>& servers, std::chrono::milliseconds patience);
+  /// The result of a health check. The balancers close their connections to a server that is down.
+  /// From now on it is also down for the clients whose link to it is cut.
+  void set_health(const std::string& node, bool is_up);
+  /// A dead node refuses connections. An open one takes them as soon as it listens itself.
   void open(const std::string& node);
   void close(const std::string& node);
   /// Which process has this name now: its connections are told by that. Call it before the process

@@ -9,12 +9,13 @@ void link_rules::apply(const step& what) {
     change(others_, what);
     for (auto& [ends, link] : known_)
       change(link, what);
-    return;
+  } else {
+    const auto& first = what.who[0];
+    const auto& second = what.who[1];
+    change(known_.try_emplace({first, second}, others_).first->second, what);
+    if (!what.one_way) change(known_.try_emplace({second, first}, others_).first->second, what);
   }
-  const auto& first = what.who[0];
-  const auto& second = what.who[1];
-  change(known_.try_emplace({first, second}, others_).first->second, what);
-  if (!what.one_way) change(known_.try_emplace({second, first}, others_).first->second, what);
+  std::erase_if(known_, [&](const auto& link) { return link.second == others_; });
 }
 
 link_state link_rules::between(const std::string& from, const std::string& to) const {

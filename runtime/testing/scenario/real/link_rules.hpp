@@ -25,6 +25,8 @@ public:
   void apply(const step& what);
   /// What `from` says to `to`.
   link_state between(const std::string& from, const std::string& to) const;
+  /// Whether all links are alike.
+  bool is_uniform() const { return known_.empty(); }
 
 private:
   void change(link_state& link, const step& what) const;

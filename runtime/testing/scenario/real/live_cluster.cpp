@@ -98,10 +98,9 @@ live_cluster::live_cluster(const client& through)
     : cluster_(std::make_unique<cluster_questions>(through.core())) {}
 live_cluster::~live_cluster() = default;
 
-std::string live_cluster::unfinished(const std::string& group, const std::string& topic) const {
+std::string live_cluster::pending() const {
   std::string problem;
   ask(problem, [&] {
-    // First, since they may come while the group is asked.
     for (const auto& broker : cluster_->brokers()) {
       if (broker.id != 0) continue;
       const auto status = cluster_->ask_broker<broker_status>(broker, get_broker_status{});
@@ -112,12 +111,21 @@ std::string live_cluster::unfinished(const std::string& group, const std::string
         refuse(errc::none, std::to_string(status.transactions) + " transactions are open on "
                              + broker.name.value);
     }
+  });
+  return problem;
+}
+
+std::string live_cluster::unfinished(const std::string& group, const std::string& topic) const {
+  std::string problem;
+  ask(problem, [&] {
     const auto known = administration::describe_group(*cluster_, {group});
     const auto failed = retry_topic_of({group});
     for (const auto& [queue, position] : known.queues)
       if (queue.topic == failed && position.lag() > 0)
         refuse(errc::none, group + " has " + std::to_string(position.lag())
                              + " failed messages to consume again on " + queue.broker.value);
+    if (std::ranges::count(known.lanes, lane_state::handing_over, &lane_status::state) > 0)
+      refuse(errc::none, "the handover of a lane of " + group + " has not ended");
     for (const auto& queue : administration::describe_topic(*cluster_, {topic}).queues) {
       if (queue.bounds.max == queue.bounds.min) continue;
       const auto found = known.queues.find(queue.queue);
@@ -145,23 +153,25 @@ std::vector<queue_range> live_cluster::queues_of(const std::string& topic,
   return ranges;
 }
 
-std::vector<broker_topics> live_cluster::topics(const std::vector<std::string>& name_servers,
-                                                std::string& problem) const {
+std::vector<broker_topics>
+live_cluster::topics(const std::map<std::string, std::string>& name_servers,
+                     std::string& problem) const {
   std::vector<broker_topics> told;
   std::vector<broker_info> brokers;
   ask(problem, [&] { brokers = cluster_->brokers(); });
+  std::erase_if(brokers, [](const broker_info& one) { return one.id != 0; });
   for (const auto& broker : brokers)
     ask(problem, [&] { told.push_back(topics_of(*cluster_, broker)); });
-  const auto& addresses = cluster_->core().config().namesrv_addr;
-  for (std::size_t i = 0; !brokers.empty() && i < name_servers.size(); ++i)
+  if (brokers.empty()) return told;
+  for (const auto& server : name_servers)
     ask(problem, [&] {
-      told.push_back(topics_of(*cluster_, name_servers[i], addresses[i], brokers.front()));
+      told.push_back(topics_of(*cluster_, server.first, server.second, brokers.front()));
     });
   return told;
 }
 
 last_look live_cluster::all(const std::vector<std::string>& groups,
-                            const std::vector<std::string>& name_servers) const {
+                            const std::map<std::string, std::string>& name_servers) const {
   last_look seen;
   seen.topics = topics(name_servers, seen.problem);
   std::set<std::string> names;

@@ -1,16 +1,15 @@
 #include "runtime/testing/scenario/real/performance.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <iterator>
 #include <utility>
 
 #include "messages/errors.hpp"
-#include "runtime/storage/file_directory.hpp"
-#include "runtime/system/actor_system.hpp"
-#include "runtime/testing/scenario/judge/judgement.hpp"
+#include "runtime/testing/scenario/cluster/cluster_setup.hpp"
+#include "runtime/testing/scenario/real/event_line.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
-#include "runtime/testing/scenario/virtual/disk_wounds.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
 
@@ -19,22 +18,18 @@ namespace {
 constexpr std::chrono::seconds start_limit{30};
 /// Members have shared their queues long before, unless something is wrong.
 constexpr std::chrono::seconds join_limit{5};
-constexpr std::chrono::milliseconds look_interval{10};
 
 caf::error refusal(std::string why) { return make_error(errc::invalid_parameter, std::move(why)); }
 
-/// A step about a group says its topic, too.
-step with_topic(const story& of, step what) {
-  if (what.what != deed::replay) return what;
-  for (const auto& client : of.clients)
-    if (const auto* member = std::get_if<member_role>(&client.does);
-        member && member->group == what.who.front())
-      what.topic = member->topic;
-  return what;
-}
-
 const member_role* as_member(const client_role& client) {
   return std::get_if<member_role>(&client.does);
+}
+
+/// The body of an application's message may look like one of ours.
+bool is_sent_in(const story& of, const std::string& message) {
+  return of.applications.empty()
+         || std::ranges::count(of.clients, message.substr(0, message.find(' ')), &client_role::name)
+              > 0;
 }
 
 message_place without_offset(message_place place) {
@@ -44,28 +39,44 @@ message_place without_offset(message_place place) {
 
 } // namespace
 
-performance::performance(const story& of, story_folder where)
-    : story_(of), where_(where), processes_(of, std::move(where)) {}
+performance::performance(const story& of, const story_folder& where)
+    : story_(of), cluster_(story_, where) {
+  for (const auto& client : story_.clients)
+    write_client(client);
+}
+
+/// A scenario with only this client, for its next start.
+void performance::write_client(client_role client) {
+  const auto topic = std::visit([](const auto& role) { return role.topic; }, client.does);
+  if (auto* member = std::get_if<member_role>(&client.does)) member->lane_of.clear();
+  story alone;
+  alone.name_servers = story_.name_servers;
+  alone.brokers = {{story_.brokers.front().name}};
+  alone.topics = {{.name = topic, .type = type_of_topic(story_, topic)}};
+  alone.clients = {client};
+  const auto& files = cluster_.files();
+  write_private_file(files.file_of(client.name), write_story(alone));
+  processes_.add_client(client.name, files.file_of(client.name),
+                        uses_remoting(client) ? files.application_file() : files.operator_file());
+}
 
 caf::error performance::open() {
-  const auto is_away = [&](const std::string& name) { return !is_there_at_first(story_, name); };
-  auto servers = story_.name_servers;
-  std::vector<std::string> brokers, clients;
-  for (const auto& broker : story_.brokers)
-    brokers.push_back(broker.name);
+  cluster_.start();
+  look_.emplace(cluster_.operator_client());
+  operator_.emplace(story_, cluster_.files(), cluster_.operator_client());
+  auto problem = make_topics();
+  if (problem.empty()) problem = operator_->create_groups();
+  if (!problem.empty()) return refusal(problem);
+  std::vector<std::string> clients;
   for (const auto& client : story_.clients)
-    clients.push_back(client.name);
-  for (auto* names : {&servers, &brokers, &clients})
-    std::erase_if(*names, is_away);
-  auto problem = start_all(servers);
-  if (problem.empty()) problem = start_all(brokers);
-  connect(); // who looks for a name server too early tries again later
-  if (problem.empty()) problem = make_topics(brokers);
-  if (problem.empty()) problem = start_all(clients);
+    if (is_there_at_first(story_, client.name)) processes_.start(clients.emplace_back(client.name));
+  problem = processes_.await_ready(clients, steady::now() + start_limit);
   if (!problem.empty()) return refusal(problem);
   for (const auto& client : story_.clients)
     if (as_member(client) != nullptr) processes_.begin(client.name);
-  await_queues(clients);
+  cluster_.await([&] { return has_shared_queues(clients) ? "" : "queues have no owner"; },
+                 join_limit);
+  applications_.start();
   begin_ = steady::now();
   for (const auto& client : story_.clients)
     if (as_member(client) == nullptr) processes_.begin(client.name);
@@ -83,57 +94,63 @@ void performance::pass_until(story_time time) {
 
 caf::error performance::act(const step& what) {
   const int index = index_of(what);
-  processes_.set_step(index);
-  caf::error problem;
-  switch (what.what) {
-    case deed::start:
-      for (const auto& name : what.who)
-        start(name);
-      break;
-    case deed::stop:
-      for (const auto& name : what.who)
-        processes_.stop(name);
-      break;
-    case deed::kill: processes_.kill(what.who); break;
-    case deed::freeze:
-      for (const auto& name : what.who)
-        processes_.freeze(name);
-      break;
-    case deed::thaw:
-      for (const auto& name : what.who)
-        processes_.thaw(name);
-      break;
-    case deed::cut:
-    case deed::heal:
-    case deed::delay:
-    case deed::lose:
-      processes_.apply(what);
-      note(what, index);
-      break;
-    case deed::create_topic:
-    case deed::change_topic:
-    case deed::delete_topic:
-    case deed::replay: errands_->run(with_topic(story_, what), index); break;
-    default:
-      problem = harm_disk(what);
-      if (!problem) note(what, index);
+  const auto object = form_of(what.what).of;
+  if (has_trait(what.what, step_trait::needs_stopped_node) || what.what == deed::damage_disk)
+    return harm_disk(what, index);
+  if (object == step_object::processes) {
+    processes_.set_step(index);
+    if (what.what == deed::kill) processes_.kill(what.who);
+    for (const auto& name : what.who)
+      change_process(what.what, name);
+    processes_.set_step(-1);
+  } else if (object == step_object::links) {
+    events_.push_back(step_done(what, index));
+    change_links(what);
+  } else if (what.what == deed::configure || what.what == deed::join_controllers
+             || what.what == deed::switch_mode) {
+    for (const auto& name : what.who)
+      reconfigure(what, name);
+    events_.push_back(step_done(what, index));
+  } else {
+    operator_->run(what, index);
   }
-  processes_.set_step(-1);
-  return problem;
+  return {};
+}
+
+void performance::change_process(deed what, const std::string& name) {
+  if (what == deed::start) start(name);
+  if (what == deed::stop) processes_.stop(name);
+  if (what == deed::freeze) processes_.freeze(name);
+  if (what == deed::thaw) processes_.thaw(name);
+}
+
+void performance::change_links(const step& what) {
+  if (what.who.empty()) return cluster_.relay().apply(what);
+  auto link = what;
+  for (const auto& from : processes_at(story_, what.who[0]))
+    for (const auto& to : processes_at(story_, what.who[1])) {
+      link.who = {from, to};
+      if (from != to) cluster_.relay().apply(link);
+    }
+}
+
+void performance::reconfigure(const step& what, const std::string& name) {
+  if (what.what != deed::switch_mode) return cluster_.files().change(what, name);
+  for (auto client : story_.clients)
+    if (auto* member = std::get_if<member_role>(&client.does); member && member->group == name) {
+      member->pops = what.by;
+      write_client(client);
+    }
 }
 
 caf::error performance::heal() {
-  step all_links;
-  all_links.what = deed::heal;
-  processes_.apply(all_links);
+  change_links({.what = deed::heal});
   const auto revive = [&](const std::string& name) {
     processes_.thaw(name);
     start(name);
   };
-  for (const auto& name : story_.name_servers)
+  for (const auto& name : nodes_of(story_))
     revive(name);
-  for (const auto& broker : story_.brokers)
-    revive(broker.name);
   for (const auto& client : story_.clients)
     if (as_member(client) != nullptr)
       revive(client.name);
@@ -145,24 +162,28 @@ caf::error performance::heal() {
         processes_.thaw(client.name);
       processes_.finish(client.name);
     }
+  operator_->resume_groups();
+  applications_.heal();
   return {};
 }
 
 last_look performance::settle(std::chrono::milliseconds limit) {
-  const auto begun = steady::now();
-  if (const auto delay = longest_delay(story_); delay.count() > 0)
-    processes_.wait_until(begun + delay + std::chrono::seconds{1});
-  const auto deadline = steady::now() + limit;
-  auto problem = unquiet();
-  while (!problem.empty() && steady::now() < deadline) {
-    if (const auto lost = lost_node(); !lost.empty()) {
-      problem = lost;
-      break;
-    }
-    processes_.wait_until(std::min(deadline, steady::now() + look_interval));
-    problem = unquiet();
-  }
-  auto seen = look_->all(groups(), story_.name_servers);
+  const auto await = [&](std::string (performance::*missing)(), std::chrono::milliseconds time) {
+    std::string lost;
+    const auto left =
+      cluster_.await([&] { return (lost = lost_node()).empty() ? (this->*missing)() : ""; }, time);
+    return lost + left;
+  };
+  auto problem = await(&performance::unstored, limit + longest_delay(story_));
+  applications_.finish(2 * limit); // official clients need several route polls and rebalances
+  if (problem.empty()) problem = await(&performance::unquiet, limit);
+  auto seen = look_->all(groups(), active_name_servers());
+  for (auto& one : seen.messages)
+    if (!is_sent_in(story_, one.message)) one.message.clear();
+  seen.copies = cluster_.compare_logs();
+  seen.audit = operator_->take_audit();
+  for (auto& one : seen.audit)
+    one.at = since_begin(one.at);
   seen.is_quiet = problem.empty();
   if (!problem.empty()) seen.problem = problem;
   return seen;
@@ -180,22 +201,35 @@ std::string performance::describe() {
   }
   for (const auto& client : story_.clients)
     if (const auto why = unfinished(client); !why.empty()) text += why + "\n";
-  return text + "logs and stores are in " + where_.path + "\n";
+  return text + "logs and stores are in " + cluster_.folder().path + "\n";
 }
 
 std::vector<event> performance::take_events() {
   collect();
-  const auto begin = std::chrono::duration_cast<story_time>(begin_.time_since_epoch());
   auto taken = std::exchange(events_, {});
-  std::erase_if(taken,
-                [&](const event& one) { return one.what == happening::said && one.at < begin; });
-  for (auto& one : taken)
-    one.at = std::max(one.at - begin, story_time{0});
+  std::ranges::stable_sort(taken, {}, &event::at);
+  for (auto& one : taken) {
+    one.at = since_begin(one.at);
+    if (!is_sent_in(story_, one.message)) one.message.clear();
+    if (one.what == happening::leads) masters_[one.place.broker] = one.who;
+    if (one.what == happening::acknowledged) one.member = masters_[one.place.broker];
+  }
+  std::erase_if(
+    taken, [](const event& one) { return one.what == happening::said && one.at.count() == 0; });
   return taken;
 }
 
-bool performance::is_broker(const std::string& name) const {
-  return std::ranges::find(story_.brokers, name, &broker_role::name) != story_.brokers.end();
+story_time performance::since_begin(story_time monotonic) const {
+  return std::max(monotonic - std::chrono::duration_cast<story_time>(begin_.time_since_epoch()),
+                  story_time{0});
+}
+
+std::map<std::string, std::string> performance::active_name_servers() {
+  const bool has_moved = is_in_standby_site(story_, master_of(broker_names(story_).front()));
+  std::map<std::string, std::string> servers;
+  for (const auto& name : has_moved ? story_.standby_name_servers : story_.name_servers)
+    servers[name] = cluster_.files().address_of(name);
+  return servers;
 }
 
 std::vector<std::string> performance::groups() const {
@@ -206,17 +240,11 @@ std::vector<std::string> performance::groups() const {
   return {names.begin(), names.end()};
 }
 
-std::string performance::start_all(const std::vector<std::string>& names) {
-  for (const auto& name : names)
-    processes_.start(name);
-  return processes_.await_ready(names, steady::now() + start_limit);
-}
-
 void performance::start(const std::string& name) {
   const bool is_new = !processes_.has_run(name);
   processes_.start(name);
   processes_.begin(name);
-  if (!is_new || !is_broker(name)) return;
+  if (!is_new || broker_name_of(story_, name) != name) return;
   // A topic of all brokers comes to a new one by itself, unless there was none before.
   const auto has_run = [&](const broker_role& one) {
     return one.name != name && processes_.has_run(one.name);
@@ -224,38 +252,22 @@ void performance::start(const std::string& name) {
   const bool is_first = std::ranges::none_of(story_.brokers, has_run);
   for (const auto& topic : story_.topics)
     if (topic.brokers.empty() ? is_first : std::ranges::count(topic.brokers, name) > 0)
-      errands_->add_late(topic, name);
+      operator_->add_late(topic, name);
 }
 
-void performance::connect() {
-  client_config config;
-  config.namesrv_addr = processes_.name_servers();
-  client_ = std::make_unique<client>(config, client_callbacks{.log = [](const log_line&) {}});
-  admin_ = std::make_unique<admin>(*client_);
-  look_ = std::make_unique<live_cluster>(*client_);
-  errands_ = std::make_unique<topic_errands>(*client_);
-}
-
-std::string performance::make_topics(const std::vector<std::string>& brokers) {
+std::string performance::make_topics() {
+  auto running = broker_names(story_);
+  std::erase_if(running, [&](const std::string& broker) { return master_of(broker).empty(); });
   for (const auto& topic : story_.topics) {
     auto places = topic.brokers;
-    if (places.empty() && !brokers.empty()) places = {""}; // all
-    for (const auto& broker : places) {
-      if (!broker.empty() && std::ranges::count(brokers, broker) == 0) continue; // comes later
-      const auto made =
-        admin_->ensure_topic({topic.name}, {topic.queues, topic.queues}, {.broker = broker});
-      if (!made) return "topic " + topic.name + ": " + made.sentence();
-      for (const auto& [name, part] : made->brokers)
-        if (!part.problem.empty()) return "topic " + topic.name + ": " + part.problem;
-    }
+    if (places.empty() && !running.empty()) places = {""}; // all
+    for (const auto& broker : places)
+      if (broker.empty() || std::ranges::count(running, broker) > 0) // else it comes later
+        if (const auto problem = ensure_topic(cluster_.operator_client(), topic, broker);
+            !problem.empty())
+          return "topic " + topic.name + ": " + problem;
   }
   return {};
-}
-
-void performance::await_queues(const std::vector<std::string>& clients) {
-  const auto deadline = steady::now() + join_limit;
-  while (!has_shared_queues(clients) && steady::now() < deadline)
-    processes_.wait_until(steady::now() + look_interval);
 }
 
 bool performance::has_shared_queues(const std::vector<std::string>& clients) {
@@ -264,48 +276,33 @@ bool performance::has_shared_queues(const std::vector<std::string>& clients) {
   std::map<std::pair<std::string, std::string>, std::size_t> shared; // by group and topic
   for (const auto& client : story_.clients) {
     const auto* member = as_member(client);
-    if (member == nullptr || std::ranges::count(clients, client.name) == 0) continue;
+    if (member == nullptr || member->pops.count() > 0
+        || std::ranges::count(clients, client.name) == 0)
+      continue;
     std::string problem;
     if (!wanted.contains(member->topic))
       wanted[member->topic] = look_->queues_of(member->topic, problem).size();
     // Each broadcasting member has all queues.
     shared[{member->broadcasting ? client.name : member->group, member->topic}] +=
-      members_[client.name].queues.size();
+      std::ranges::count(members_[client.name].queues, member->topic, &message_place::topic);
   }
   return std::ranges::all_of(
     shared, [&](const auto& one) { return one.second == wanted[one.first.second]; });
 }
 
-caf::error performance::harm_disk(const step& what) {
+caf::error performance::harm_disk(const step& what, int index) {
+  std::string problem;
   for (const auto& name : what.who) {
+    cluster_.await([&] { return processes_.is_stopping(name) ? "it is stopping" : ""; },
+                   start_limit);
     if (processes_.is_running(name))
       return refusal(name
                      + " is running, and a real disk can only be changed while its broker is down; "
                        "kill it first, or omit --real");
-    file_directory disk{where_.store_of(name)};
-    caf::error problem;
-    if (what.what == deed::wipe_disk)
-      std::filesystem::remove_all(where_.store_of(name));
-    else if (what.what == deed::tear_disk)
-      problem = tear_log(disk, what.amount, system_random());
-    else
-      problem = damage_log(disk, what.amount, system_random());
-    if (problem) return problem;
-    // The broker would refuse to start without the synced end of its log. This accepts the loss.
-    if (what.what == deed::tear_disk)
-      if (auto removed = disk.remove("manifest"); !removed) return removed.error();
+    if (const auto failed = stores_.apply(what, name)) problem = sentence(failed);
   }
+  events_.push_back(step_done(what, index, problem));
   return {};
-}
-
-void performance::note(const step& what, int index) {
-  event done;
-  done.at = std::chrono::duration_cast<story_time>(steady::now().time_since_epoch());
-  done.what = happening::step_done;
-  if (!what.who.empty()) done.who = what.who.front();
-  done.text = to_text(what);
-  done.step = index;
-  events_.push_back(std::move(done));
 }
 
 int performance::index_of(const step& what) const {
@@ -319,8 +316,7 @@ void performance::collect() {
   for (const auto& one : said)
     follow(one);
   std::ranges::move(said, std::back_inserter(events_));
-  std::ranges::move(errands_->take_events(), std::back_inserter(events_));
-  std::ranges::stable_sort(events_, {}, &event::at);
+  std::ranges::move(operator_->take_events(), std::back_inserter(events_));
 }
 
 void performance::follow(const event& what) {
@@ -340,16 +336,37 @@ void performance::follow(const event& what) {
   }
 }
 
-std::string performance::unquiet() {
-  for (const auto& name : story_.name_servers)
-    if (processes_.has_run(name) && !processes_.is_ready(name)) return name + " is not ready";
-  for (const auto& broker : story_.brokers)
-    if (processes_.has_run(broker.name) && !processes_.is_ready(broker.name))
-      return broker.name + " is not ready";
-  if (!errands_->is_idle()) return "a topic is still being changed";
+std::string performance::unstored() {
+  for (const auto& name : nodes_of(story_))
+    if (!processes_.is_ready(name)) return name + " is not ready";
+  if (!operator_->is_idle()) return "a step of the operator has not ended";
   for (const auto& client : story_.clients)
     if (as_member(client) == nullptr && processes_.is_running(client.name))
       return client.name + " does not know the outcome of its last messages yet";
+  if (auto problem = cluster_.unsynced(); !problem.empty()) return problem;
+  if (has_step(story_, {deed::force_site}))
+    for (const auto& replica : story_.brokers)
+      if (auto problem = operator_->resend_truncated(replica.name, cluster_.store_of(replica.name));
+          !problem.empty())
+        return problem;
+  return pending();
+}
+
+/// An application's own timers and transactions may wait for days.
+std::string performance::pending() {
+  const auto defers = [](const client_role& client) {
+    if (const auto* member = as_member(client))
+      return member->fails_every + member->rejects_every > 0;
+    const auto& sender = std::get<sender_role>(client.does);
+    return sender.transactions || sender.delay.count() > 0 || sender.delay_level > 0;
+  };
+  return story_.applications.empty() || std::ranges::any_of(story_.clients, defers)
+           ? look_->pending()
+           : "";
+}
+
+std::string performance::unquiet() {
+  if (auto problem = unstored(); !problem.empty()) return problem;
   collect();
   std::set<std::pair<std::string, std::string>> asked; // of groups with many members once
   for (const auto& client : story_.clients)
@@ -357,12 +374,11 @@ std::string performance::unquiet() {
         member != nullptr
         && (member->broadcasting || asked.insert({member->group, member->topic}).second))
       if (auto why = unfinished(client); !why.empty()) return why;
-  std::string problem;
-  const auto told = look_->topics(story_.name_servers, problem);
-  for (const auto& broker : story_.brokers)
-    if (problem.empty() && processes_.has_run(broker.name)
-        && std::ranges::find(told, broker.name, &broker_topics::who) == told.end())
-      problem = "the name servers do not know " + broker.name + " yet";
+  auto problem = pending(); // a consumer may have returned a message meanwhile
+  const auto told = look_->topics(active_name_servers(), problem);
+  for (const auto& broker : broker_names(story_))
+    if (problem.empty() && std::ranges::find(told, broker, &broker_topics::who) == told.end())
+      problem = "the name servers do not know " + broker + " yet";
   return problem.empty() ? topic_difference(story_, told) : problem;
 }
 
@@ -382,13 +398,9 @@ std::string performance::unfinished(const client_role& client) {
 }
 
 std::string performance::lost_node() {
-  const auto is_lost = [&](const std::string& name) {
-    return processes_.has_run(name) && !processes_.is_running(name);
-  };
-  for (const auto& name : story_.name_servers)
-    if (is_lost(name)) return name + " does not start again";
-  for (const auto& broker : story_.brokers)
-    if (is_lost(broker.name)) return broker.name + " does not start again";
+  for (const auto& name : nodes_of(story_))
+    if (!processes_.is_running(name) && !stores_.repair(name))
+      return name + " does not start again";
   return {};
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "config/config_reader.hpp"
+#include "messages/codec/message_id.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/push_consumer.hpp"
@@ -33,7 +34,7 @@ void write_out(std::string_view text) {
 
 event now(happening what, std::string message = {}) {
   event result;
-  result.at = std::chrono::duration_cast<story_time>(steady::now().time_since_epoch());
+  result.at = monotonic_now();
   result.what = what;
   result.message = std::move(message);
   return result;
@@ -123,7 +124,8 @@ settings settings_of(const client_assignment& what) {
   settings defaults;
   defaults.consumer.from = consume_from::first_offset; // a story may say otherwise
   defaults.sections = {"client"};
-  defaults.client.namesrv_addr = what.name_servers;
+  defaults.client = what.connection;
+  defaults.producer.producer_group = what.role.name;
   defaults.consumer.offset_store_dir = what.folder;
   // A broadcasting member finds its offsets by its name.
   const auto* member = std::get_if<member_role>(&what.role.does);
@@ -143,8 +145,10 @@ public:
   void get_ready() {
     static_cast<void>(producer_.message_queues(role_.topic));
     if (role_.transactions)
-      producer_.answer_checks(
-        [](const received_message& half) { return end_of(number_of(message_of(half.body()))); });
+      producer_.answer_checks([is_undecided = role_.is_undecided](const received_message& half) {
+        return is_undecided ? transaction_state::unknown
+                            : end_of(number_of(message_of(half.body())));
+      });
   }
 
   void run(instructions& told) {
@@ -189,7 +193,7 @@ private:
       send_in_transaction(batch.front(), names);
     else if (role_.in_order)
       send_in_order(batch, names);
-    else if (role_.delay.count() > 0)
+    else if (role_.batch == 1)
       producer_.send_async(batch.front(), [names](const result<send_result>& outcome) {
         if (outcome)
           report(names, std::vector{*outcome});
@@ -214,8 +218,9 @@ private:
 
   void send_in_transaction(const message& what, const std::vector<std::string>& names) {
     const auto number = number_of(names.front());
-    const auto outcome = producer_.send_in_transaction(what, [number](const std::string&) {
-      return is_forgotten(number) ? transaction_state::unknown : end_of(number);
+    const auto outcome = producer_.send_in_transaction(what, [&](const std::string&) {
+      return is_forgotten(number) || role_.is_undecided ? transaction_state::unknown
+                                                        : end_of(number);
     });
     if (!outcome) return report(names, outcome.error());
     auto one = now(happening::acknowledged, names.front());
@@ -227,7 +232,8 @@ private:
   /// All of one sender go to one queue, the first one it finds.
   void send_in_order(const std::vector<message>& batch, const std::vector<std::string>& names) {
     for (std::size_t i = 0; i < batch.size(); ++i) {
-      const auto outcome = producer_.send(batch[i], name_);
+      const auto outcome =
+        role_.message_groups > 0 ? producer_.send(batch[i]) : producer_.send(batch[i], name_);
       if (outcome)
         report({names[i]}, std::vector{*outcome});
       else
@@ -243,6 +249,8 @@ private:
       if (outcome) {
         const auto& receipt = outcome.value()[i];
         one.place = place_of(receipt.queue(), receipt.queue_offset());
+        if (const auto where = parse_offset_message_id(receipt.offset_msg_id()))
+          one.position = where->position.value;
         if (receipt.status() != send_status::send_ok) one.text = name_of(receipt.status());
       } else {
         const bool is_open = outcome.code() == errc::outcome_unknown;
@@ -316,12 +324,14 @@ public:
         static_cast<void>(answers.reply(one, answer_for(message_of(one.body()))));
   }
 
-  static void report(happening what, std::span<const received_message> messages) {
+  static void report(happening what, std::span<const received_message> messages,
+                     std::string_view text = {}) {
     std::string lines;
     for (const auto& each : messages) {
       auto one = now(what, message_of(each.body()));
       one.place = {std::string{each.queue_topic()}, each.broker(), each.queue_id(),
                    each.queue_offset()};
+      one.text = text;
       lines += event_line(one);
     }
     write_out(lines);
@@ -329,10 +339,9 @@ public:
 
   /// Whether one of them is to fail: the first try of every n-th message of its sender.
   static bool is_to_fail(const member_role& role, std::span<const received_message> messages) {
-    return role.fails_every > 0 && std::ranges::any_of(messages, [&](const auto& one) {
-             const auto number = number_of(message_of(one.body()));
-             return one.reconsume_times() == 0 && number % role.fails_every == role.fails_every - 1;
-           });
+    return std::ranges::any_of(messages, [&](const auto& one) {
+      return fails(role, message_of(one.body()), one.reconsume_times());
+    });
   }
 
 private:
@@ -377,11 +386,14 @@ private:
     for (const auto& one : *batch) {
       const received_message message = one;
       const std::span<const received_message> alone{&message, 1};
-      playing_member::report(happening::begun, alone);
+      playing_member::report(happening::begun, alone, popped_text);
       std::this_thread::sleep_for(role_.takes);
-      const bool has_failed = playing_member::is_to_fail(role_, alone);
+      const auto name = message_of(message.body());
+      const bool has_failed = fails(role_, name, one.receipt().delivery - 1);
       playing_member::report(has_failed ? happening::failed : happening::consumed, alone);
-      if (has_failed) {
+      if (one.receipt().delivery > 1 && is_rejected(role_, name)) {
+        static_cast<void>(consumer_.give_up(one));
+      } else if (has_failed) {
         static_cast<void>(consumer_.change_invisible_duration(one, std::chrono::seconds{1}));
       } else {
         playing_member::reply_to(answers_, alone);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "config/client_config.hpp"
 #include "runtime/testing/scenario/story.hpp"
 
 namespace cafmq::scenario {
@@ -11,9 +12,9 @@ namespace cafmq::scenario {
 /// A client of a story as a process of its own.
 struct client_assignment {
   client_role role;
-  std::vector<std::string> name_servers; ///< host:port
-  std::int64_t first_number = 0;         ///< of a sender's messages
-  std::string folder;                    ///< where a broadcasting member keeps its offsets
+  client_config connection;      ///< addresses, user and certificates
+  std::int64_t first_number = 0; ///< of a sender's messages
+  std::string folder;            ///< where a broadcasting member keeps its offsets
 };
 
 /// What such a process is told on its standard input, a word on a line; and what it says on its

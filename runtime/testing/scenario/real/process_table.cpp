@@ -6,10 +6,11 @@
 #include <poll.h>
 #include <utility>
 
-#include "runtime/format/json_line.hpp"
+#include "messages/replication.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/testing/scenario/real/event_line.hpp"
 #include "runtime/testing/scenario/real/played_client.hpp"
-#include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/real/process_tree.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
@@ -28,86 +29,63 @@ story_time now_of() {
   return std::chrono::duration_cast<story_time>(Clock::now().time_since_epoch());
 }
 
-void write_file(const std::string& path, const std::string& text) {
-  std::ofstream file{path};
-  file << text << '\n';
-  if (!file.flush()) throw std::runtime_error("cannot write " + path);
-}
-
-std::string name_server_configuration(std::uint16_t port) {
-  const auto role =
-    json_line{}.number("listenPort", port).text("bindAddress", link_relay::inner_address).str();
-  return json_line{}.raw("namesrv", role).str();
-}
-
-/// Small files, so that a store is there in milliseconds; and name servers that come back know
-/// everything within a second.
-std::string broker_configuration(const std::string& name, std::uint16_t port,
-                                 const std::string& name_servers, const std::string& store) {
-  constexpr std::int64_t log_file_bytes = 16 * 1024 * 1024;
-  constexpr std::int64_t index_slots = 5'000, index_entries = 20'000;
-  constexpr std::int64_t registration_ms = 1'000;
-  const auto role = json_line{}
-                      .text("brokerName", name)
-                      .text("brokerIP1", link_relay::outer_address)
-                      .text("bindAddress", link_relay::inner_address)
-                      .number("listenPort", port)
-                      .text("namesrvAddr", name_servers)
-                      .number("registerNameServerPeriod", registration_ms)
-                      .str();
-  const auto files = json_line{}
-                       .text("storePathRootDir", store)
-                       .number("mappedFileSizeCommitLog", log_file_bytes)
-                       .number("maxHashSlotNum", index_slots)
-                       .number("maxIndexNum", index_entries)
-                       .str();
-  return json_line{}.raw("broker", role).raw("store", files).str();
-}
-
 } // namespace
 
-process_table::process_table(const story& of, story_folder where)
-    : where_(std::move(where)), wall_lead_(now_of<std::chrono::system_clock>() - now_of<steady>()) {
-  write_file(where_.path + "/story.json", write_story(of));
-  std::string addresses;
-  for (const auto& name : of.name_servers) {
-    const auto port = relay_.reserve(name);
-    name_servers_.push_back(std::string{link_relay::outer_address} + ":" + std::to_string(port));
-    addresses += (addresses.empty() ? "" : ";") + name_servers_.back();
-    add_node(name, name_server_configuration(port), {});
-  }
-  for (const auto& broker : of.brokers)
-    add_node(broker.name,
-             broker_configuration(broker.name, relay_.reserve(broker.name), addresses,
-                                  where_.store_of(broker.name)),
-             broker.settings);
-  for (const auto& client : of.clients)
-    add_client(client.name);
+process_table::process_table(story_folder where, link_relay& relay)
+    : where_(std::move(where)), relay_(relay),
+      wall_lead_(now_of<std::chrono::system_clock>() - now_of<steady>()) {}
+
+int process_table::kill_signal(const row& of) {
+  return of.is == kind::program ? kill_all_signal : SIGKILL;
 }
 
-process_table::~process_table() {
+/// A supervisor is never frozen, so that it notices the end of this process.
+void process_table::signal(const row& to, int number) {
+  if (to.is == kind::program)
+    signal_descendants(to.process->pid(), number);
+  else
+    to.process->signal(number);
+}
+
+void process_table::kill_all() {
   for (const auto& [name, one] : table_) // all at once: each takes a moment to end
-    if (one.process) one.process->signal(SIGKILL);
+    if (one.process) one.process->signal(kill_signal(one));
+  for (auto& [name, one] : table_)
+    if (one.process) one.process->kill(kill_signal(one));
 }
 
-void process_table::add_node(const std::string& name, const std::string& configuration,
-                             const std::vector<std::string>& settings) {
-  const auto file = where_.path + "/" + name + ".json";
-  write_file(file, configuration);
+process_table::row& process_table::add(const std::string& name, kind is,
+                                       std::vector<std::string> arguments) {
+  const auto log = where_.log_of(name);
   auto& one =
-    table_.try_emplace(name, where_.path + "/" + name + ".out", where_.log_of(name)).first->second;
-  one.is_node = true;
-  one.arguments = {where_.program, "node", "--config", file, "--json"};
-  for (const auto& setting : settings)
-    one.arguments.insert(one.arguments.end(), {"--set", setting});
+    table_.try_emplace(name, is == kind::program ? log : where_.path + "/" + name + ".out", log)
+      .first->second;
+  one.is = is;
+  one.directory = where_.path;
+  one.arguments = std::move(arguments);
+  one.arguments.insert(one.arguments.begin(), where_.program);
+  return one;
 }
 
-void process_table::add_client(const std::string& name) {
-  auto& one =
-    table_.try_emplace(name, where_.path + "/" + name + ".out", where_.log_of(name)).first->second;
-  one.arguments = {where_.program, "scenario-client", name, "--story", where_.path + "/story.json"};
-  for (const auto& address : name_servers_)
-    one.arguments.insert(one.arguments.end(), {"--name-server", address});
+void process_table::add_node(const std::string& name, const std::string& configuration_file,
+                             const std::string& broker) {
+  add(name, kind::node, {"node", "--config", configuration_file, "--json"}).broker = broker;
+}
+
+void process_table::add_client(const std::string& name, const std::string& scenario_file,
+                               const std::string& configuration_file) {
+  add(name, kind::client,
+      {"scenario-client", name, "--story", scenario_file, "--config", configuration_file});
+}
+
+void process_table::add_program(const std::string& name, const std::vector<std::string>& command,
+                                const std::string& directory,
+                                const std::vector<std::string>& environment) {
+  auto& one = add(name, kind::program, {"scenario-program"});
+  for (const auto& word : command) // the mark keeps the option parser from interpreting it
+    one.arguments.push_back(":" + word);
+  one.directory = directory;
+  one.environment = environment;
 }
 
 void process_table::start(const std::string& name) {
@@ -118,13 +96,16 @@ void process_table::start(const std::string& name) {
   }
   read(name, one); // up to where a sender came
   auto arguments = one.arguments;
-  if (!one.is_node) arguments.insert(arguments.end(), {"--first", std::to_string(one.next_number)});
+  if (one.is == kind::client)
+    arguments.insert(arguments.end(), {"--first", std::to_string(one.next_number)});
   one.is_ready = one.is_frozen = one.is_stopping = one.is_finishing = one.starts_again = false;
   one.stopping_step = -1;
-  if (one.is_node) relay_.open(name);
+  one.master_since.reset();
+  if (one.own_exit_code == 0) one.own_exit_code.reset();
+  if (one.is == kind::node) relay_.open(name);
   add_event(happening::started, name);
-  one.process.emplace(arguments, where_.path,
-                      process_files{one.output.path(), where_.log_of(name)});
+  one.process.emplace(arguments, one.directory,
+                      process_files{one.output.path(), where_.log_of(name)}, one.environment);
   relay_.set_process(name, one.process->pid());
   one.has_run = true;
 }
@@ -140,21 +121,20 @@ void process_table::stop(const std::string& name) {
 void process_table::kill(const std::vector<std::string>& names) {
   std::vector<std::string> killed;
   for (const auto& name : names)
-    if (is_running(name)) killed.push_back(name);
+    if (is_running(name)) add_event(happening::killed, killed.emplace_back(name));
   for (const auto& name : killed)
-    table_.at(name).process->signal(SIGKILL); // all at one moment
+    table_.at(name).process->signal(kill_signal(table_.at(name))); // all at one moment
   for (const auto& name : killed) {
     auto& one = table_.at(name);
-    one.process->kill();
+    one.process->kill(kill_signal(one));
     one.process.reset();
-    if (one.is_node) relay_.close(name);
-    add_event(happening::killed, name);
+    if (one.is == kind::node) relay_.close(name);
   }
 }
 
 void process_table::freeze(const std::string& name) {
   if (!is_running(name)) return;
-  table_.at(name).process->signal(SIGSTOP);
+  signal(table_.at(name), SIGSTOP);
   table_.at(name).is_frozen = true;
   add_event(happening::frozen, name);
 }
@@ -162,7 +142,7 @@ void process_table::freeze(const std::string& name) {
 void process_table::thaw(const std::string& name) {
   if (!is_running(name) || !table_.at(name).is_frozen) return;
   add_event(happening::thawed, name);
-  table_.at(name).process->signal(SIGCONT);
+  signal(table_.at(name), SIGCONT);
   table_.at(name).is_frozen = false;
 }
 
@@ -213,6 +193,26 @@ bool process_table::is_ready(const std::string& name) {
   return is_running(name) && one.is_ready;
 }
 
+std::optional<story_time> process_table::master_since(const std::string& name) {
+  read(name, table_.at(name));
+  return table_.at(name).master_since;
+}
+
+std::optional<int> process_table::own_exit_code(const std::string& name) {
+  notice_ends();
+  return table_.at(name).own_exit_code;
+}
+
+std::string process_table::last_output(const std::string& name, std::size_t bytes_max) const {
+  std::ifstream file{where_.log_of(name), std::ios::ate};
+  const auto skipped = std::max<std::int64_t>(0, file.tellg() - std::streamoff(bytes_max));
+  std::string text(bytes_max, ' ');
+  text.resize(file.seekg(skipped).read(text.data(), std::ssize(text)).gcount());
+  if (text.ends_with('\n')) text.pop_back();
+  if (skipped > 0) text.replace(0, text.find('\n') + 1, "...\n");
+  return printable_lines(text);
+}
+
 std::string process_table::describe() {
   notice_ends();
   std::string text;
@@ -247,13 +247,16 @@ void process_table::notice_ends() {
   for (auto& [name, one] : table_) {
     if (!one.process || one.process->is_running()) continue;
     const auto ending = one.process->ending();
+    if (!one.is_stopping && !one.own_exit_code) one.own_exit_code = one.process->exit_code();
     one.process.reset();
-    if (one.is_node) relay_.close(name);
+    if (one.is == kind::node) relay_.close(name);
     read(name, one);
     if (one.is_stopping || !one.is_finishing) {
       const auto last_words = one.last_words.empty() ? "" : "; " + one.last_words;
       add_event(happening::stopped, name,
-                one.is_stopping ? "" : "unexpectedly, " + ending + last_words);
+                one.is_stopping || (one.is == kind::program && one.own_exit_code == 0)
+                  ? ""
+                  : "unexpectedly, " + ending + last_words);
       events_.back().step = one.stopping_step;
     }
     if (!one.starts_again) continue;
@@ -264,6 +267,7 @@ void process_table::notice_ends() {
 }
 
 void process_table::read(const std::string& name, row& of) {
+  if (of.is == kind::program) return;
   for (const auto& line : of.output.new_lines()) {
     if (auto found = parse_event_line(line)) {
       found->who = name;
@@ -272,6 +276,7 @@ void process_table::read(const std::string& name, row& of) {
       events_.push_back(std::move(*found));
     } else if (line.find("ready") != std::string::npos) {
       of.is_ready = true;
+      if (of.is == kind::node && of.process) relay_.open(name); // without the delay of its probes
     }
   }
   for (const auto& line : of.log.new_lines()) {
@@ -283,7 +288,20 @@ void process_table::read(const std::string& name, row& of) {
     said.what = happening::said;
     said.who = name;
     said.text = found->text;
+    note_role(said, of);
     events_.push_back(std::move(said));
+  }
+}
+
+void process_table::note_role(const event& said, row& of) {
+  if (!said.text.starts_with("duty-changed")) return;
+  of.master_since.reset();
+  for (const auto& [role, what] : {std::pair{broker_duty::leading, happening::leads},
+                                   {broker_duty::following, happening::follows},
+                                   {broker_duty::acting, happening::stands_in}}) {
+    if (said.text.find(std::string{" is now: "} + name_of(role)) == std::string::npos) continue;
+    if (what == happening::leads) of.master_since = said.at;
+    if (!of.broker.empty()) events_.push_back({said.at, what, said.who, {}, {.broker = of.broker}});
   }
 }
 

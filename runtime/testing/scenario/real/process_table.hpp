@@ -26,7 +26,6 @@ struct story_folder {
   std::string program;                ///< cafmq
   std::function<bool()> is_stopped{}; ///< then functions that wait throw `story_stopped`
 
-  std::string store_of(const std::string& broker) const { return path + "/" + broker + "-store"; }
   std::string log_of(const std::string& process) const { return path + "/" + process + ".log"; }
 };
 
@@ -36,17 +35,28 @@ class process_table {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// Writes the files that the processes need, and starts nothing yet. Throws std::runtime_error.
-  process_table(const story& of, story_folder where);
+  /// `relay` must outlive it.
+  process_table(story_folder where, link_relay& relay);
   /// Kills what still runs.
-  ~process_table();
+  ~process_table() { kill_all(); }
   process_table(const process_table&) = delete;
   process_table& operator=(const process_table&) = delete;
+
+  /// `broker`: its broker name, if that has several replicas.
+  void add_node(const std::string& name, const std::string& configuration_file,
+                const std::string& broker);
+  /// `scenario_file` describes it.
+  void add_client(const std::string& name, const std::string& scenario_file,
+                  const std::string& configuration_file);
+  /// A user's command. Signals reach all processes that it starts.
+  void add_program(const std::string& name, const std::vector<std::string>& command,
+                   const std::string& directory, const std::vector<std::string>& environment);
 
   /// Does nothing when it runs. One that is about to stop starts again after that.
   void start(const std::string& name);
   void stop(const std::string& name);
   void kill(const std::vector<std::string>& names);
+  void kill_all();
   void freeze(const std::string& name);
   void thaw(const std::string& name);
   /// Clients wait for this when they are ready, so that a story begins for all at once.
@@ -63,20 +73,27 @@ public:
   /// It runs, and has said that it is ready.
   bool is_ready(const std::string& name);
   bool has_run(const std::string& name) const { return table_.at(name).has_run; }
+  bool responds(const std::string& name) { return is_ready(name) && !table_.at(name).is_frozen; }
+  bool is_stopping(const std::string& name) {
+    return is_running(name) && table_.at(name).is_stopping;
+  }
+  /// Of a replica whose log says that it is the master.
+  std::optional<story_time> master_since(const std::string& name);
+  /// If it has exited although nobody stopped it. An error is remembered after a restart.
+  std::optional<int> own_exit_code(const std::string& name);
+  /// The end of its log, without control characters.
+  std::string last_output(const std::string& name, std::size_t bytes_max = 1'000) const;
   /// One line for each process, for people.
   std::string describe();
 
   /// What happens to processes from now on is the work of this step; -1: of none.
   void set_step(int index) { step_ = index; }
-  void apply(const step& link_change) { relay_.apply(link_change); }
-  /// The links of this process, too, can be changed: by this name.
-  void admit(const std::string& name) { relay_.set_process(name, ::getpid()); }
-  /// host:port of the name servers, in the order of the story.
-  const std::vector<std::string>& name_servers() const { return name_servers_; }
   /// What happened since the last call, as far as the processes have said it by now.
   std::vector<event> take_events();
 
 private:
+  enum class kind : std::uint8_t { node, client, program };
+
   struct row {
     row(const std::string& output_file, const std::string& log_file)
         : output(output_file), log(log_file) {}
@@ -84,7 +101,12 @@ private:
     std::optional<story_process> process{};
     growing_file output;
     growing_file log;
-    bool is_node = false;
+    kind is = kind::node;
+    std::string directory{};
+    std::vector<std::string> environment{};
+    std::string broker{};
+    std::optional<story_time> master_since{};
+    std::optional<int> own_exit_code{};
     bool has_run = false;
     bool is_ready = false;
     bool is_frozen = false;
@@ -96,16 +118,16 @@ private:
     std::string last_words{};     ///< of its log
   };
 
-  void add_node(const std::string& name, const std::string& configuration,
-                const std::vector<std::string>& settings);
-  void add_client(const std::string& name);
+  row& add(const std::string& name, kind is, std::vector<std::string> arguments);
+  static int kill_signal(const row& of);
+  static void signal(const row& to, int number);
+  void note_role(const event& said, row& of);
   void add_event(happening what, const std::string& who, std::string text = {});
   void notice_ends();
   void read(const std::string& name, row& of);
 
   story_folder where_;
-  link_relay relay_;
-  std::vector<std::string> name_servers_;
+  link_relay& relay_;
   std::map<std::string, row> table_;
   std::vector<event> events_;
   int step_ = -1;

@@ -13,7 +13,7 @@
 #include "messages/errors.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/testing/scenario/real/live_cluster.hpp"
-#include "runtime/testing/scenario/real/process_table.hpp"
+#include "runtime/testing/scenario/real/real_cluster.hpp"
 #include "runtime/testing/scenario/real/work_folder.hpp"
 
 namespace cafmq::scenario {
@@ -87,10 +87,13 @@ public:
   bool pass_until(const std::function<bool()>& condition, story_time limit) override;
   std::string settle(story_time limit) override;
   std::vector<event> take_events() override;
-  std::vector<std::string> name_servers() const override { return nodes_->name_servers(); }
+  std::vector<std::string> name_servers() const override {
+    return cluster_->files().operator_config().namesrv_addr;
+  }
+  std::string master_of(const std::string& broker) override { return cluster_->master_of(broker); }
 
 private:
-  story_folder folder_of_nodes() const { return {folder_.path(), program_}; }
+  bool has_running_replica(const std::string& broker);
   caf::error act_on_node(const step& what, const std::string& name);
   caf::error act_on_member(deed what, test_member& member);
   caf::error start(test_member& member);
@@ -104,7 +107,8 @@ private:
   event_box told_;
   std::atomic<std::int64_t> open_sends_{0};
   ground_clock::time_point begun_ = ground_clock::now();
-  std::optional<process_table> nodes_;
+  std::unique_ptr<real_cluster> cluster_;
+  process_table* nodes_ = nullptr;
   std::optional<client> client_;
   std::optional<admin> admin_;
   std::optional<live_cluster> look_;
@@ -114,22 +118,12 @@ private:
 
 caf::error real_ground::open(const story& nodes) {
   story_ = nodes;
-  nodes_.emplace(nodes, folder_of_nodes());
-  nodes_->admit(test_sender);
-  std::vector<std::string> brokers;
-  for (const auto& broker : nodes.brokers)
-    brokers.push_back(broker.name);
-  // A broker that finds no name server is ready before it is registered, and gets no topics then.
-  for (const auto& names : {nodes.name_servers, brokers}) {
-    for (const auto& name : names)
-      nodes_->start(name);
-    if (auto problem = nodes_->await_ready(names, ground_clock::now() + node_start_limit);
-        !problem.empty())
-      return refused_deed(std::move(problem));
-  }
-  client_config config;
-  config.namesrv_addr = nodes_->name_servers();
-  client_.emplace(config, client_callbacks{.log = [this](const log_line& line) {
+  cluster_ = std::make_unique<real_cluster>(story_, story_folder{folder_.path(), program_});
+  nodes_ = &cluster_->processes();
+  cluster_->relay().set_process(test_sender, ::getpid());
+  cluster_->start();
+  client_.emplace(cluster_->files().operator_config(),
+                  client_callbacks{.log = [this](const log_line& line) {
                     if (line.level != log::level::debug)
                       told_.put({{}, happening::said, test_sender, {}, {}, line.text});
                   }});
@@ -154,7 +148,7 @@ caf::error real_ground::act(const step& what) {
       member != members_.end() ? act_on_member(what.what, member->second) : act_on_node(what, name);
     if (problem) return problem;
   }
-  if (is_of_links) nodes_->apply(what);
+  if (is_of_links) cluster_->relay().apply(what);
   return {};
 }
 
@@ -177,7 +171,7 @@ caf::error real_ground::act_on_node(const step& what, const std::string& name) {
       if (nodes_->is_running(name))
         problem = name + " runs; kill it before its disk is wiped";
       else
-        std::filesystem::remove_all(folder_of_nodes().store_of(name));
+        std::filesystem::remove_all(cluster_->store_of(name));
       break;
     default: problem = "real processes cannot do this";
   }
@@ -201,7 +195,7 @@ caf::error real_ground::create_topic(const std::string& name, std::int32_t queue
   const auto made = admin_->ensure_topic({name}, {queues, queues});
   if (!made) return error_of(made.error());
   for (const auto& [broker, part] : made->brokers)
-    if (!part.problem.empty() && nodes_->is_running(broker.value))
+    if (!part.problem.empty() && has_running_replica(broker.value))
       return refused_deed("topic " + name + ": " + part.problem);
   return {};
 }
@@ -289,6 +283,11 @@ std::string real_ground::settle(story_time limit) {
   return problem;
 }
 
+bool real_ground::has_running_replica(const std::string& broker) {
+  return std::ranges::any_of(members_of(story_, broker),
+                             [&](const broker_role* one) { return nodes_->is_running(one->name); });
+}
+
 std::string real_ground::unfinished() {
   if (open_sends_ > 0) return std::to_string(open_sends_) + " sends have no outcome yet";
   for (const auto& [name, member] : members_)
@@ -316,13 +315,16 @@ std::string real_ground::unfinished(const test_member& member) {
     auto place = queue.begin;
     place.offset = -1;
     const auto known = finished.find(place);
-    if (queue.end == queue.begin.offset || !nodes_->is_running(place.broker)
+    if (queue.end == queue.begin.offset || !has_running_replica(place.broker)
         || (known != finished.end() && known->second >= queue.end))
       continue;
     return "group " + settings.consumer_group + " has messages to consume in queue "
            + std::to_string(place.queue) + " of topic " + place.topic + " on " + place.broker;
   }
-  return {};
+  const auto runs = [&](const std::string& broker) { return has_running_replica(broker); };
+  const bool awaits_election =
+    story_.controllers > 0 && std::ranges::all_of(broker_names(story_), runs);
+  return awaits_election ? unreachable : "";
 }
 
 std::vector<event> real_ground::take_events() {

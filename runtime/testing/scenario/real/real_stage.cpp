@@ -18,52 +18,26 @@ caf::error no_such_deed(std::string why) {
   return make_error(errc::invalid_parameter, std::move(why));
 }
 
-/// Why real processes cannot do a step; empty: they can.
+/// The part of a step that real processes cannot do; empty: none.
 std::string needs_virtual_time(const step& what) {
-  const std::string end = " only works in virtual time; omit --real";
-  if (what.point) return "a step at a commit log event" + end;
-  switch (what.what) {
-    case deed::power_cut: return "powerCut" + end;
-    case deed::fill_disk: return "fillDisk" + end;
-    case deed::free_disk: return "freeDisk" + end;
-    case deed::slow_disk: return "slowDisk" + end;
-    case deed::stall_disk: return "stallDisk" + end;
-    case deed::fail_tier: return "failTier" + end;
-    case deed::slow_tier: return "slowTier" + end;
-    case deed::misplace_tier:
-    case deed::lose_object:
-    case deed::corrupt_object:
-    case deed::run_copy:
-    case deed::mistype_retention: return std::string{form_of(what.what).key} + end;
-    case deed::move_clock: return "moveClock" + end;
-    default: return what.what >= deed::skip ? std::string{form_of(what.what).key} + end : "";
-  }
+  if (what.point) return "a step at a commit log event";
+  return has_trait(what.what, step_trait::virtual_only) ? std::string{form_of(what.what).key} : "";
 }
 
 caf::error check(const story& of) {
-  if (of.controllers > 0 || broker_names(of).size() < of.brokers.size())
-    return no_such_deed("slaves and controllers only work in virtual time; omit --real");
-  const auto has_message_groups = [](const client_role& one) {
-    const auto* sender = std::get_if<sender_role>(&one.does);
-    return sender != nullptr && sender->message_groups > 0;
-  };
-  if (has_sdk_clients(of) || std::ranges::any_of(of.clients, has_message_groups)
-      || std::ranges::any_of(of.topics, [](const topic_role& one) { return !one.type.empty(); }))
-    return no_such_deed("sdk, messageGroups and type only work in virtual time; omit --real");
-  if (has_lanes(of)) return no_such_deed("lanes only work in virtual time; omit --real");
-  if (of.has_users || has_step(of, {deed::pause, deed::resume, deed::limit})
-      || std::ranges::any_of(of.topics, &topic_role::is_static))
-    return no_such_deed("users, static, pause and limit only work in virtual time; omit --real");
-  if (of.proxies) return no_such_deed("proxies only work in virtual time; omit --real");
+  const std::string end = " only works in virtual time; omit --real";
   for (const auto& one : of.steps)
-    if (const auto why = needs_virtual_time(one); !why.empty())
-      return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + why);
-  if (!std::ranges::all_of(values_of(of, "tieredStoreFilePath"), &std::string::empty)
-      || std::ranges::any_of(of.topics, &topic_role::is_compacted))
-    return no_such_deed("tiers and compacted topics only work in virtual time; omit --real");
-  if (is_long_running(of))
-    return no_such_deed(
-      "delayLevel, undecided, reusesId and rejectsEvery only work in virtual time; omit --real");
+    if (const auto what = needs_virtual_time(one); !what.empty())
+      return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + what
+                          + end);
+  if (has_sdk_clients(of))
+    return no_such_deed("a client with sdk is a model, and" + end
+                        + R"(, or start the real client with "run")");
+  if (has_remoting_clients(of) && !of.has_route_push)
+    return no_such_deed(R"("routePush": false)" + end);
+  if (std::ranges::any_of(of.topics, &topic_role::is_static)) return no_such_deed("static" + end);
+  if (std::ranges::any_of(of.topics, &topic_role::is_compacted))
+    return no_such_deed("compacted" + end);
   return {};
 }
 
@@ -86,13 +60,17 @@ public:
   story_time now() const override { return played_->now(); }
   void pass_until(story_time time) override { played_->pass_until(time); }
   caf::error act(const step& what) override {
-    if (const auto why = needs_virtual_time(what); !why.empty()) return no_such_deed(why);
     return guarded([&] { return played_->act(what); });
   }
   caf::error heal() override {
     return guarded([&] { return played_->heal(); });
   }
   last_look settle(std::chrono::milliseconds limit) override { return played_->settle(limit); }
+  std::string master_of(const std::string& broker) override { return played_->master_of(broker); }
+  void set_steps(std::vector<step> steps) override { played_->set_steps(std::move(steps)); }
+  std::vector<verdict> check_applications(chronicle& run) override {
+    return played_->check_applications(run);
+  }
   std::string describe() override { return played_->describe(); }
   std::vector<event> take_events() override { return played_->take_events(); }
 

@@ -4,7 +4,11 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <unistd.h>
+#include <utility>
 #include <vector>
+
+#include "runtime/testing/scenario/real/process_tree.hpp"
 
 namespace cafmq::scenario {
 
@@ -32,17 +36,6 @@ std::uint16_t port_of(std::string_view address) {
   return port;
 }
 
-bool has_socket(pid_t process, const std::string& socket) {
-  std::error_code problem; // the process may end meanwhile
-  const auto folder = "/proc/" + std::to_string(process) + "/fd";
-  for (auto i = std::filesystem::directory_iterator{folder, problem};
-       !problem && i != std::filesystem::directory_iterator{}; i.increment(problem)) {
-    std::error_code closed;
-    if (std::filesystem::read_symlink(i->path(), closed) == socket) return true;
-  }
-  return false;
-}
-
 } // namespace
 
 std::uint64_t inode_of(std::string_view table, connection_ends connection) {
@@ -56,20 +49,42 @@ std::uint64_t inode_of(std::string_view table, connection_ends connection) {
       continue;
     std::uint64_t number = 0;
     std::from_chars(words[inode].data(), words[inode].data() + words[inode].size(), number);
-    return number;
+    if (number != 0) return number; // else it is a closed connection with the same ports
   }
   return 0;
 }
 
-std::string owner_of(connection_ends connection, const std::map<std::string, pid_t>& processes) {
-  std::ifstream file{"/proc/net/tcp"};
-  const std::string table{std::istreambuf_iterator<char>{file}, {}};
-  const auto inode = inode_of(table, connection);
+socket_owners::socket_owners(const std::map<std::string, pid_t>& processes)
+    : processes_(processes) {
+  for (const auto* path : {"/proc/net/tcp", "/proc/net/tcp6"}) { // Java dials with IPv6 sockets
+    std::string text;
+    std::getline(std::ifstream{path}, text, '\0');
+    table_ += text;
+  }
+  for (const auto& [name, process] : processes)
+    add(name, process);
+}
+
+void socket_owners::add(const std::string& name, pid_t process) {
+  std::error_code problem; // the process may end meanwhile
+  const auto folder = "/proc/" + std::to_string(process) + "/fd";
+  for (auto i = std::filesystem::directory_iterator{folder, problem};
+       !problem && i != std::filesystem::directory_iterator{}; i.increment(problem)) {
+    std::error_code closed;
+    names_.try_emplace(std::filesystem::read_symlink(i->path(), closed), name);
+  }
+}
+
+std::string socket_owners::owner_of(connection_ends connection) {
+  const auto inode = inode_of(table_, connection);
   if (inode == 0) return {};
   const auto socket = "socket:[" + std::to_string(inode) + "]";
-  for (const auto& [name, process] : processes)
-    if (has_socket(process, socket)) return name;
-  return {};
+  if (!names_.contains(socket)) add("", ::getpid());
+  if (!names_.contains(socket) && !std::exchange(has_descendants_, true))
+    for (const auto children = child_table(); const auto& [name, process] : processes_)
+      for (const auto descendant : descendants_of(process, children))
+        add(name, descendant);
+  return names_[socket];
 }
 
 } // namespace cafmq::scenario

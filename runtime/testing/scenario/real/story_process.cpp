@@ -1,5 +1,6 @@
 #include "runtime/testing/scenario/real/story_process.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -28,17 +29,19 @@ struct birth {
   const char* errors;
   int input;
   pid_t parent;
+  std::vector<char*> variables{};
 
   [[noreturn]] void become() const {
     sigset_t none;
     sigemptyset(&none);
-    const int out = ::open(output, O_WRONLY | O_CREAT | O_APPEND, 0644);
-    const int err = ::open(errors, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    ::signal(SIGHUP, SIG_DFL); // nohup ignores it
+    const int out = ::open(output, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    const int err = ::open(errors, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     const bool is_set = ::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == parent
                         && ::setpgid(0, 0) == 0 && ::sigprocmask(SIG_SETMASK, &none, nullptr) == 0
                         && ::dup2(input, 0) >= 0 && ::dup2(out, 1) >= 0 && ::dup2(err, 2) >= 0
                         && ::chdir(folder) == 0;
-    if (is_set) ::execv(words.front(), words.data());
+    if (is_set) ::execve(words.front(), words.data(), variables.data());
     ::_exit(127);
   }
 };
@@ -46,13 +49,22 @@ struct birth {
 } // namespace
 
 story_process::story_process(const std::vector<std::string>& arguments, const std::string& folder,
-                             const process_files& files) {
+                             const process_files& files,
+                             const std::vector<std::string>& environment) {
   int pipe[2];
   if (::pipe2(pipe, O_CLOEXEC) != 0) fail();
   birth child{{}, folder.c_str(), files.output.c_str(), files.errors.c_str(), pipe[0], ::getpid()};
   for (const auto& word : arguments)
     child.words.push_back(const_cast<char*>(word.c_str()));
   child.words.push_back(nullptr);
+  for (char** inherited = environ; *inherited != nullptr; ++inherited) {
+    const std::string_view text = *inherited, name = text.substr(0, text.find('=') + 1);
+    if (std::ranges::none_of(environment, [&](const auto& own) { return own.starts_with(name); }))
+      child.variables.push_back(*inherited);
+  }
+  for (const auto& variable : environment)
+    child.variables.push_back(const_cast<char*>(variable.c_str()));
+  child.variables.push_back(nullptr);
   pid_ = ::fork();
   if (pid_ == 0) child.become();
   ::close(pipe[0]);
@@ -92,12 +104,16 @@ std::string story_process::ending() const {
   return "with exit code " + std::to_string(WEXITSTATUS(status_));
 }
 
+int story_process::exit_code() const {
+  return WIFSIGNALED(status_) ? 128 + WTERMSIG(status_) : WEXITSTATUS(status_);
+}
+
 void story_process::signal(int number) const {
   if (!has_ended_) ::kill(pid_, number);
 }
 
-void story_process::kill() {
-  signal(SIGKILL);
+void story_process::kill(int number) {
+  signal(number);
   reap(0);
 }
 

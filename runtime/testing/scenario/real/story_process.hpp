@@ -1,5 +1,6 @@
 #pragma once
 
+#include <csignal>
 #include <string>
 #include <string_view>
 #include <sys/types.h>
@@ -18,9 +19,10 @@ struct process_files {
 /// reach it. Ended only by its own number.
 class story_process {
 public:
-  /// Starts `arguments[0]` in `folder`. Throws std::system_error.
+  /// Starts `arguments[0]` in `folder`. `environment` has NAME=VALUE for the variables that differ
+  /// from this process's. Throws std::system_error.
   story_process(const std::vector<std::string>& arguments, const std::string& folder,
-                const process_files& files);
+                const process_files& files, const std::vector<std::string>& environment = {});
   story_process(story_process&& other) noexcept;
   story_process& operator=(story_process&& other) noexcept;
   /// Kills it when it still runs.
@@ -33,10 +35,12 @@ public:
   bool is_running();
   /// How it ended, in words: `with exit code 1`. Pre: it has ended.
   std::string ending() const;
+  /// The same as a shell has it.
+  int exit_code() const;
 
   void signal(int number) const;
-  /// SIGKILL, and waits until it is gone.
-  void kill();
+  /// Sends the signal, and waits until it is gone.
+  void kill(int number = SIGKILL);
   /// A line for its standard input. Does nothing when it does not read.
   void tell(std::string_view line) const;
 

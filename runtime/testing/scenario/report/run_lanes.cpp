@@ -54,8 +54,10 @@ std::vector<lane> empty_lanes(const story& what, const chronicle& run) {
   for (const auto& name : controllers_of(what))
     lanes.push_back({name, run_lanes::kind::controller, "controller"});
   if (has_standby(what)) {
-    lanes.push_back({standby_name_server, run_lanes::kind::name_server, "name server"});
-    lanes.push_back({standby_controller, run_lanes::kind::controller, "controller"});
+    for (const auto& name : what.standby_name_servers)
+      lanes.push_back({name, run_lanes::kind::name_server, "name server"});
+    for (const auto& name : what.standby_controllers)
+      lanes.push_back({name, run_lanes::kind::controller, "controller"});
   }
   for (const auto& broker : what.brokers)
     lanes.push_back({broker.name, run_lanes::kind::broker, "broker"});

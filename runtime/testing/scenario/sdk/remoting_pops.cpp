@@ -10,6 +10,7 @@
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "runtime/testing/scenario/sdk/pop_protocol.hpp"
+#include "runtime/testing/scenario/sdk/remoting_channel.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario::sdk {
@@ -63,13 +64,14 @@ public:
     const auto& servers = host_.parts.name_servers;
     const auto server = server_ % servers.size();
     for (const auto& topic : {role_.topic, retry_topic_of({role_.group}).value})
-      ask(servers[server], route_request(topic), request_timeout,
-          [=, this](call_end end, const command& response) {
-            if (end != call_end::answered) server_ = server + 1;
-            if (end != call_end::answered || response.code != 0) return;
-            if (const auto route = remoting::read_route(response.body, {topic})) take_route(*route);
-            done(sources_);
-          });
+      channel_.ask(servers[server], route_request(topic), request_timeout,
+                   [=, this](call_end end, const command& response) {
+                     if (end != call_end::answered) server_ = server + 1;
+                     if (end != call_end::answered || response.code != 0) return;
+                     if (const auto route = remoting::read_route(response.body, {topic}))
+                       take_route(*route);
+                     done(sources_);
+                   });
   }
 
   void receive(const pop_source& from, const std::string& attempt_id,
@@ -88,12 +90,13 @@ public:
                             {"expType", role_.filter.empty() ? "TAG" : "SQL92"},
                             {"order", role_.in_order ? "true" : "false"},
                             {"attemptId", role_.in_order ? attempt_id : ""}}};
-    ask(addresses_.at(from.second), pop, wait + request_timeout,
-        [=](call_end end, const command& response) {
-          if (response.code == 0) return done(end, deliveries_in(response, from));
-          const auto code = static_cast<remoting::response_code>(response.code);
-          done(code == remoting::response_code::polling_timeout ? end : call_end::failed, {});
-        });
+    channel_.ask(addresses_.at(from.second), pop, wait + request_timeout,
+                 [=](call_end end, const command& response) {
+                   if (response.code == 0) return done(end, deliveries_in(response, from));
+                   const auto code = static_cast<remoting::response_code>(response.code);
+                   done(code == remoting::response_code::polling_timeout ? end : call_end::failed,
+                        {});
+                 });
   }
 
   /// The response to an acknowledgement does not say whether it came too late.
@@ -108,35 +111,24 @@ public:
                           {"offset", std::to_string(what.place.offset)},
                           {"extraInfo", what.handle}}};
     if (!is_ack) request.fields.emplace_back("invisibleTime", std::to_string(after.count()));
-    ask(addresses_.at(what.place.broker), request, request_timeout,
-        [=](call_end end, const command& response) {
-          if (end != call_end::answered) return done(settling::failed, what.handle);
-          if (is_ack || response.code != 0) return done(settling::ended, what.handle);
-          done(settling::confirmed, handle_in(response, what.place));
-        });
+    channel_.ask(addresses_.at(what.place.broker), request, request_timeout,
+                 [=](call_end end, const command& response) {
+                   if (end != call_end::answered) return done(settling::failed, what.handle);
+                   if (is_ack || response.code != 0) return done(settling::ended, what.handle);
+                   done(settling::confirmed, handle_in(response, what.place));
+                 });
   }
 
   void leave(const callback& done) override {
     const countdown open{addresses_.size(), [=](const caf::error&) { done(); }};
     for (const auto& broker : addresses_)
-      ask(broker.second,
-          {request_code::unregister_client,
-           {{"clientID", host_.parts.id}, {"consumerGroup", role_.group}}},
-          request_timeout, [=](call_end, const command&) { open.finish(); });
+      channel_.ask(broker.second,
+                   {request_code::unregister_client,
+                    {{"clientID", host_.parts.id}, {"consumerGroup", role_.group}}},
+                   request_timeout, [=](call_end, const command&) { open.finish(); });
   }
 
 private:
-  using on_response = std::function<void(call_end, const command&)>;
-
-  struct open_request {
-    request_code code;
-    on_response done;
-  };
-  struct connection {
-    process::socket_id socket = 0;
-    std::map<std::int32_t, open_request> requests; ///< by opaque
-  };
-
   remote::call route_request(const std::string& topic) const {
     remote::call request{request_code::get_topic_route, {{"topic", topic}}};
     if (role_.zone.empty()) return request;
@@ -161,52 +153,8 @@ private:
     member.client.value = host_.parts.id;
     member.subscriptions = {scenario::subscription_of(role_),
                             {retry_topic_of(member.group), "*", 0}};
-    ask(address, remote::heartbeat_of({member.client, {member}, {}}), request_timeout,
-        [](call_end, const command&) {});
-  }
-
-  std::shared_ptr<connection> connection_to(const std::string& address) {
-    if (const auto known = connections_.find(address); known != connections_.end())
-      return known->second;
-    auto made = connections_[address] = std::make_shared<connection>();
-    made->socket = host_.connect(
-      address, [=, this](const std::vector<char>& frames) { read(*made, frames); },
-      [=, this] {
-        connections_.erase(address);
-        for (const auto& one : std::exchange(made->requests, {}))
-          one.second.done(call_end::failed, {});
-      });
-    return made;
-  }
-
-  void ask(const std::string& address, const remote::call& request, milliseconds timeout,
-           on_response done) {
-    const auto line = connection_to(address);
-    const auto opaque = ++last_opaque_;
-    std::vector<char> frame;
-    remoting::append_request(frame, remoting::header_format::json, request.code, opaque, 0,
-                             request.fields, request.body);
-    line->requests.emplace(opaque, open_request{request.code, std::move(done)});
-    host_.write(line->socket, std::move(frame));
-    host_.after(timeout, [=] {
-      if (const auto late = line->requests.extract(opaque); !late.empty())
-        late.mapped().done(call_end::timed_out, {});
-    });
-  }
-
-  void read(connection& from, std::span<const char> frames) {
-    while (!frames.empty()) {
-      const auto frame = reader_.read(frames);
-      if (!frame) return host_.close(from.socket);
-      frames = frames.subspan(frame->frame_bytes);
-      const auto asked = from.requests.find(frame->opaque);
-      if (!frame->is_answer() || asked == from.requests.end()) continue;
-      const auto code = asked->second.code;
-      if (frame->code == 0 && code != request_code::heart_beat
-          && code != request_code::get_topic_route && host_.loses_this_response())
-        return host_.close(from.socket);
-      from.requests.extract(asked).mapped().done(call_end::answered, *frame);
-    }
+    channel_.ask(address, remote::heartbeat_of({member.client, {member}, {}}), request_timeout,
+                 [](call_end, const command&) {});
   }
 
   process& host_;
@@ -214,9 +162,7 @@ private:
   std::size_t server_ = host_.parts.random();
   std::set<pop_source> sources_;
   std::map<std::string, std::string> addresses_; ///< by broker name
-  std::map<std::string, std::shared_ptr<connection>> connections_;
-  remoting::command_reader reader_;
-  std::int32_t last_opaque_ = 0;
+  remoting_channel channel_{host_};
 };
 
 } // namespace

@@ -102,7 +102,9 @@ caf::behavior sdk_actor(caf::stateful_actor<sdk_state>* self, sdk_parts parts) {
   self->state.host = std::make_unique<process>(self, std::move(parts));
   auto* host = self->state.host.get();
   const bool sends = std::holds_alternative<sender_role>(host->parts.role.does);
-  self->state.program = sends ? make_grpc_producer(*host) : make_pop_consumer(*host);
+  self->state.program = !sends                        ? make_pop_consumer(*host)
+                        : uses_grpc(host->parts.role) ? make_grpc_producer(*host)
+                                                      : make_remoting_producer(*host);
   self->set_down_handler([=](const caf::down_msg& down) { host->take_down(down.source.id()); });
   return {
     [](const timer_due& timer) { timer.what(); },

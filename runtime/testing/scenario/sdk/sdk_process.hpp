@@ -70,6 +70,7 @@ public:
 };
 
 std::unique_ptr<application> make_grpc_producer(process& host);
+std::unique_ptr<application> make_remoting_producer(process& host);
 std::unique_ptr<application> make_pop_consumer(process& host);
 
 } // namespace cafmq::scenario::sdk

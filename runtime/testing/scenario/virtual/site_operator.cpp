@@ -7,7 +7,7 @@
 namespace cafmq::scenario {
 
 std::vector<std::string> site_operator::name_servers() const {
-  return is_standby_site_ ? std::vector<std::string>{standby_name_server} : story_.name_servers;
+  return is_standby_site_ ? story_.standby_name_servers : story_.name_servers;
 }
 
 void site_operator::promote(bool is_standby_site, bool is_forced, std::function<void()> ended) {
@@ -38,8 +38,8 @@ void site_operator::look(std::uint64_t move) {
 
 void site_operator::ask(bool is_standby_site,
                         const std::function<void(const site_listing&)>& then) {
-  const auto& server = is_standby_site ? std::string{standby_name_server}
-                                       : story_.name_servers[looks_ % story_.name_servers.size()];
+  const auto& servers = is_standby_site ? story_.standby_name_servers : story_.name_servers;
+  const auto& server = servers[looks_ % servers.size()];
   if (!cluster_.runs(server) || cluster_.is_frozen(server)) return;
   cluster_.system.request_then<site_listing>(cluster_.name_server(server), get_site{},
                                              [=](const caf::expected<site_listing>& listing) {

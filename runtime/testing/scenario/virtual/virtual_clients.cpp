@@ -33,15 +33,6 @@ std::vector<std::string> lite_topics_of(const story& of, const std::string& topi
 
 } // namespace
 
-caf::expected<settings> configured(settings defaults, const std::string& name,
-                                   const std::vector<std::string>& overrides) {
-  auto read = override_settings(std::move(defaults), overrides);
-  if (!read.faults.empty())
-    return make_error(errc::config_invalid,
-                      "the settings of " + name + ": " + to_lines(read.faults));
-  return std::move(read.values);
-}
-
 caf::error virtual_performance::add_clients() {
   for (const auto& client : story_.clients) {
     auto values = configured(standalone_settings(), client.name, client.settings);
@@ -57,9 +48,11 @@ caf::error virtual_performance::add_clients() {
 caf::error virtual_performance::configure_groups() {
   std::map<std::string, configure_group> changes;
   for (const auto& client : story_.clients)
-    if (const auto* member = std::get_if<member_role>(&client.does); member && uses_grpc(client)) {
+    if (const auto* member = std::get_if<member_role>(&client.does);
+        member && (uses_grpc(client) || needs_created_group(story_, *member))) {
       auto& change = changes[member->group];
       change.group.value = member->group;
+      if (!uses_grpc(client)) continue;
       if (member->in_order) change.consume_orderly = 1;
       if (!lite_topics_of(story_, member->topic).empty())
         change.attributes[lite_parent_attribute] = member->topic;

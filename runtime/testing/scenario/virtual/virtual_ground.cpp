@@ -41,6 +41,10 @@ public:
     leave(m, {}, std::move(callback));
   }
 
+  std::string master_of(const std::string& broker) override {
+    const log::redirection logging{played_.log()};
+    return played_.master_of(broker);
+  }
   story_time now() const override { return played_.now() - begun_; }
   bool pass_until(const std::function<bool()>& condition, story_time limit) override {
     const log::redirection logging{played_.log()};
@@ -178,11 +182,15 @@ void virtual_ground::ended(const std::string& message, const send_outcome& how,
 std::string virtual_ground::unfinished() {
   if (open_sends_ > 0) return std::to_string(open_sends_) + " sends have no outcome yet";
   auto& cluster = played_.cluster();
-  for (const auto& broker : played_.played().brokers) {
-    if (!cluster.runs(broker.name)) continue;
-    if (cluster.is_frozen(broker.name)) return broker.name + " is frozen";
-    if (auto problem = unfinished_group(cluster.system, cluster.broker(broker.name), broker.name,
-                                        played_.played());
+  for (const auto& broker : broker_names(played_.played())) {
+    const auto replicas = members_of(played_.played(), broker);
+    if (std::ranges::none_of(replicas, [&](const auto* one) { return cluster.runs(one->name); }))
+      continue;
+    const auto master = replicas.size() == 1 ? broker : played_.master_of(broker);
+    if (master.empty()) return broker + " has no master";
+    if (cluster.is_frozen(master)) return master + " is frozen";
+    if (auto problem =
+          unfinished_group(cluster.system, cluster.broker(master), broker, played_.played());
         !problem.empty())
       return problem;
   }

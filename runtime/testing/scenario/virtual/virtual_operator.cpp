@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/broker/store/log/truncated_records.hpp"
-#include "config/field_table.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
@@ -63,50 +62,14 @@ std::chrono::milliseconds longest_wait_of(const story& of) {
   return longest;
 }
 
-/// Clients have some of the same keys, such as maxMessageSize.
-std::string with_section(const std::string& given) {
-  const auto key = given.substr(0, given.find('='));
-  const bool is_of_store = std::ranges::any_of(
-    field_table(), [&](const auto& field) { return field.section == "store" && field.key == key; });
-  return is_of_store ? "store." + given : given;
-}
-
 } // namespace
 
-bool virtual_performance::uses_controllers(const std::string& broker) const {
-  const auto joins_later = [&](const step& one) {
-    return one.what == deed::join_controllers && std::ranges::count(one.who, broker) > 0;
-  };
-  return story_.controllers > 0
-         && (joined_.contains(broker) || std::ranges::none_of(story_.steps, joins_later));
-}
-
-/// With controllers, ids start at 1 and no replica is configured as a slave.
 caf::expected<broker_config> virtual_performance::config_of(const broker_role& broker) const {
-  auto defaults = standalone_settings();
-  defaults.broker.store = simulation::small_store();
-  if (is_in_standby_site(story_, broker.name)) defaults.broker.broker_id = 1; // for the check
-  auto given = settings_of(story_, broker);
-  if (const auto changed = changed_settings_.find(broker.name); changed != changed_settings_.end())
-    for (const auto& one : changed->second) {
-      std::erase_if(
-        given, [&](const auto& old) { return old.starts_with(one.substr(0, one.find('=') + 1)); });
-      given.push_back(one);
-    }
-  std::ranges::transform(given, given.begin(), with_section);
-  auto values = configured(std::move(defaults), broker.name, given);
+  auto values = settings_.of(broker.name);
   if (!values) return values.error();
-  auto config = std::move(values->broker);
-  config.acl_enable = story_.has_users;
-  const auto replicas = members_of(story_, broker_name_of(broker));
-  config.broker_name = broker_name_of(broker);
-  if (broker_names(story_).size() == 1) config.cluster_sync_interval = {}; // it can miss nothing
-  config.broker_id = std::ranges::find(replicas, &broker) - replicas.begin();
-  if (uses_controllers(broker.name))
-    ++config.broker_id;
-  else if (!broker.slave_of.empty())
-    config.broker_role = broker_role_type::slave;
-  return config;
+  if (broker_names(story_).size() == 1)
+    values->broker.cluster_sync_interval = {}; // it can miss nothing
+  return std::move(values->broker);
 }
 
 caf::error virtual_performance::operate(const step& what) {
@@ -182,12 +145,8 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
 }
 
 caf::error virtual_performance::reconfigure(const step& what, const std::string& broker) {
-  if (what.what == deed::join_controllers) {
-    joined_.insert(broker);
-    records_.must_catch_up(broker);
-  }
-  auto& changed = changed_settings_[broker];
-  changed.insert(changed.end(), what.settings.begin(), what.settings.end());
+  if (what.what == deed::join_controllers) records_.must_catch_up(broker);
+  settings_.change(what, broker);
   const auto config = config_of(*std::ranges::find(story_.brokers, broker, &broker_role::name));
   if (!config) return config.error();
   cluster_.configure_broker(broker, *config);

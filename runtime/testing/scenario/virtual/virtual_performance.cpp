@@ -44,6 +44,12 @@ std::vector<send_receipt> receipts_in(const caf::message& what) {
   return receipts;
 }
 
+broker_config simulated_broker() {
+  broker_config config;
+  config.store = simulation::small_store();
+  return config;
+}
+
 } // namespace
 
 virtual_performance::virtual_performance(std::uint64_t seed)
@@ -52,7 +58,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
         if (line.severity < log::level::info) return;
         const auto who = cluster_.system.scheduler().name_of(cluster_.system.scheduler().running());
         if (!who.empty()) tell({{}, happening::said, who, {}, {}, line.sentence});
-      })) {
+      })),
+      settings_(story_, simulated_broker()) {
   cluster_.keeps_sectors = true;
   cluster_.network.watch = [this](auto from, auto to, const caf::message& what) {
     const auto& who = cluster_.system.scheduler().name_of(from);
@@ -125,7 +132,12 @@ void virtual_performance::tell(event what) {
 
 caf::error virtual_performance::open(const story& of) {
   const log::redirection logging{log_};
+  if (!of.applications.empty())
+    return make_error(errc::config_invalid,
+                      "the client " + of.applications.front().name
+                        + " runs a program, which needs real processes; add --real");
   story_ = of;
+  cluster_.has_route_push = of.has_route_push;
   cluster_.has_proxies = of.proxies;
   cluster_.has_sdk_clients = has_sdk_clients(of);
   begun_ = cluster_.system.now();
@@ -135,7 +147,7 @@ caf::error virtual_performance::open(const story& of) {
         &virtual_performance::configure_groups, &virtual_performance::create_lanes,
         &virtual_performance::set_first_offsets})
     if (auto problem = (this->*step)()) return problem;
-  if (story_.pause_max || has_standby(story_)) cluster_.balancer.start_health_checks();
+  if (story_.has_health_checks) cluster_.balancer.start_health_checks();
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)
     if (is_there_at_first(story_, client.name))
@@ -147,19 +159,16 @@ caf::error virtual_performance::open(const story& of) {
 }
 
 caf::error virtual_performance::add_nodes() {
-  for (const auto& name : story_.name_servers) {
-    cluster_.add_name_server(name);
+  for (const auto& name : nodes_of(story_)) {
+    if (!broker_name_of(story_, name).empty()) continue;
+    const auto values = settings_.of(name);
+    if (!values) return values.error();
+    if (is_in_standby_site(story_, name)) cluster_.standby_nodes.insert(name);
+    if (values->has("namesrv"))
+      cluster_.add_name_server(name, values->name_server);
+    else
+      cluster_.add_controller(name, values->controller);
     processes_.push_back(name);
-  }
-  for (const auto& name : controllers_of(story_)) {
-    cluster_.add_controller(name);
-    processes_.push_back(name);
-  }
-  if (has_standby(story_)) {
-    cluster_.standby_nodes = {standby_name_server, standby_controller};
-    cluster_.add_name_server(standby_name_server);
-    cluster_.add_controller(standby_controller);
-    processes_.insert(processes_.end(), {standby_name_server, standby_controller});
   }
   for (const auto& broker : broker_names(story_))
     for (const auto* member : members_of(story_, broker)) {

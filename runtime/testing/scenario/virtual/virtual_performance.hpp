@@ -13,12 +13,13 @@
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/config_reader.hpp"
+#include "runtime/testing/scenario/cluster/node_settings.hpp"
 #include "runtime/testing/scenario/stage.hpp"
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"
 #include "runtime/testing/scenario/virtual/record_watch.hpp"
+#include "runtime/testing/scenario/virtual/simulated_stores.hpp"
 #include "runtime/testing/scenario/virtual/single_fault_rule.hpp"
 #include "runtime/testing/scenario/virtual/site_operator.hpp"
-#include "runtime/testing/scenario/virtual/store_steps.hpp"
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 #include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
@@ -33,10 +34,6 @@ struct own_code {
   std::function<listener_handle()> make_listener{};
 };
 
-/// The settings of a story's broker or client, over the defaults of a simulation.
-caf::expected<settings> configured(settings defaults, const std::string& name,
-                                   const std::vector<std::string>& overrides);
-
 /// A story that is played on virtual time now.
 class virtual_performance : public stage {
 public:
@@ -48,6 +45,8 @@ public:
   }
   void pass_until(story_time time) override;
   caf::error act(const step& what) override;
+  std::string master_of(const std::string& broker) override;
+  void set_steps(std::vector<step> steps) override { story_.steps = std::move(steps); }
   caf::error heal() override;
   last_look settle(std::chrono::milliseconds limit) override;
   std::string describe() override;
@@ -62,9 +61,6 @@ public:
   std::vector<std::string> active_name_servers() const { return sites_.name_servers(); }
   /// Everything that it was opened with, and the clients that were added.
   const story& played() const { return story_; }
-  /// The process that is the master of a broker name now, as the brokers say; empty: none that runs
-  /// and is not frozen.
-  std::string master_of(const std::string& broker);
   topic_changes& topics() { return topics_; }
   /// The last process that did not start, and why.
   const std::string& not_started() const { return not_started_; }
@@ -147,7 +143,9 @@ private:
 
   // Long-running scenarios, in virtual_operator.cpp.
   caf::expected<broker_config> config_of(const broker_role& broker) const;
-  bool uses_controllers(const std::string& broker) const;
+  bool uses_controllers(const std::string& broker) const {
+    return settings_.uses_controllers(broker);
+  }
   caf::error operate(const step& what);
   caf::error operate_on(step& what, const std::string& name);
   caf::error reconfigure(const step& what, const std::string& broker);
@@ -208,12 +206,12 @@ private:
   std::multimap<std::string, event> open_resets_;
   std::string not_started_;
   record_watch records_{cluster_, story_, [this] { return now(); }};
-  store_steps stores_{cluster_, story_};
+  simulated_stores store_files_{cluster_, story_};
+  store_steps stores_{store_files_};
   single_fault_rule single_fault_{cluster_, story_};
   site_operator sites_{cluster_, story_};
   bool has_elected_by_hand_ = false;
-  std::map<std::string, std::vector<std::string>> changed_settings_; ///< by broker process
-  std::set<std::string> joined_; ///< brokers whose joinControllers step is done
+  node_settings settings_;
 };
 
 } // namespace cafmq::scenario

@@ -231,7 +231,8 @@ void virtual_performance::promote(const std::string& member, int index) {
   const auto is_member = [&](const broker_role* one) { return one->name == member; };
   const promote_member wanted{{broker},
                               1 + (std::ranges::find_if(members, is_member) - members.begin())};
-  for (const auto& name : controllers_of(story_)) {
+  for (const auto& name :
+       is_in_standby_site(story_, member) ? story_.standby_controllers : controllers_of(story_)) {
     if (!answers(name)) continue;
     const auto controller = cluster_.controller(name);
     const auto now = cluster_.system.ask<controller_status>(controller, get_controller_status{});
@@ -257,13 +258,9 @@ void virtual_performance::change_links(const step& what) {
     cluster_.change_link(from, to, how);
     if (!what.one_way) cluster_.change_link(to, from, how);
   };
-  const auto nodes_at = [&](const std::string& end) {
-    const bool is_site = has_standby(story_) && (end == first_site || end == standby_site);
-    return is_site ? nodes_of_site(story_, end == standby_site) : std::vector{end};
-  };
   if (what.who.size() == 2) {
-    for (const auto& from : nodes_at(what.who[0]))
-      for (const auto& to : nodes_at(what.who[1]))
+    for (const auto& from : processes_at(story_, what.who[0]))
+      for (const auto& to : processes_at(story_, what.who[1]))
         if (from != to) change(from, to);
     return;
   }

@@ -157,7 +157,9 @@ TEST_CASE("story_file: every key is read and written") {
   REQUIRE(to_lines(read.faults) == "");
   CHECK(write_story(read.what) == text);
   const auto& [says, name_servers, brokers, controllers, topics, clients, steps, lasts, groups,
-               senders, proxies, is_strict, pause_max, has_users] = read.what;
+               senders, proxies, is_strict, pause_max, has_users, has_tls, has_health_checks,
+               has_route_push, applications, cluster_folder, machines, other_settings,
+               standby_name_servers, standby_controllers] = read.what;
   CHECK_FALSE(pause_max);
   CHECK_FALSE(has_users);
   CHECK_FALSE(proxies);
@@ -206,6 +208,9 @@ TEST_CASE("story_file: the schema and the reader know the same keys") {
   sender_expectation sender;
   auto expected = names_of(keys_of(group));
   expected.merge(names_of(keys_of(sender)));
+  application_role application;
+  CHECK(schema_keys(schema, {"definitions", "application"}) == names_of(keys_of(application)));
+  expected.merge(names_of(expectation_keys(application, application.name)));
   CHECK(schema_keys(schema, {"definitions", "expectation"}) == expected);
   key_set of_steps{"at", "from"};
   for (const auto& form : step_forms()) {
@@ -416,9 +421,9 @@ TEST_CASE("story_file: durations are whole numbers of a unit") {
     CHECK_FALSE(parse_duration(wrong));
 }
 
-TEST_CASE("story_file: what docs/internals/scenarios.md shows is read without faults") {
+TEST_CASE("story_file: what docs/scenario-reference.md shows is read without faults") {
   const auto text = content(std::filesystem::path{cafmq::test::folder}.parent_path()
-                            / "docs/internals/scenarios.md");
+                            / "docs/scenario-reference.md");
   const auto file = text.substr(text.find("```json\n") + 8);
   CHECK(faults_of(file.substr(0, file.find("```"))) == "");
   // Whatever the steps before have done, each one may stand alone after this.
@@ -429,6 +434,7 @@ TEST_CASE("story_file: what docs/internals/scenarios.md shows is read without fa
     "broker-a-slave": {"slaveOf": "broker-a"},
     "standby-a": {"slaveOf": "broker-a", "asyncLearner": true}}, "controllers": 3, "topics": {"t": {}},
     "clients": {"shop": {"sends": "t"}, "billing-1..2": {"consumes": "t", "group": "billing"},
+    "sdk-client": {"sends": "t", "sdk": "grpc"},
     "canary-1": {"consumes": "t", "group": "canary", "laneOf": "billing"}},
     "steps": [)";
   int steps = 0;
@@ -436,10 +442,17 @@ TEST_CASE("story_file: what docs/internals/scenarios.md shows is read without fa
        at = text.find("`{\"at\"", at + 1)) {
     const auto step = text.substr(at + 1, text.find('`', at + 1) - at - 1);
     CAPTURE(step);
-    CHECK(faults_of(world + unsure + step + "]}") == "");
+    const auto read = read_story(world + unsure + step + "]}", "f");
+    REQUIRE(to_lines(read.faults) == "");
+    const auto& form = form_of(read.what.steps.back().what);
+    const auto marks = std::string{form.ended_by ? "| yes" : "| no"}
+                       + (has_trait(form.what, step_trait::virtual_only) ? " | no |" : " | yes |");
+    CHECK(text.substr(at, text.find('\n', at) - at).ends_with(marks));
     ++steps;
   }
   CHECK(steps >= 20);
+  for (const auto& form : step_forms())
+    CHECK_MESSAGE(text.find(form.key) != std::string::npos, form.key);
 }
 
 } // namespace story_file_test

@@ -164,4 +164,17 @@ TEST_CASE_FIXTURE(two_ends, "link_relay: a dead node refuses connections, a new 
   CHECK(late.hear() == "!");
 }
 
+TEST_CASE_FIXTURE(two_ends, "link_relay: a balancer skips dead servers, and drops unhealthy ones") {
+  port = links.balance({{"dead", links.reserve("dead")}, {"broker-a", port}}, {});
+  test_socket shop{dial()};
+  auto broker = accept();
+  shop.say("hello");
+  CHECK(broker.hear() == "hello");
+  act(deed::cut);
+  broker.say("held");
+  CHECK_FALSE(shop.hears_something(silence_ms));
+  links.set_health("broker-a", false);
+  CHECK(shop.hear() == "-");
+}
+
 } // namespace link_relay_test

@@ -28,7 +28,7 @@ TEST_CASE("inode_of: each end of a connection has its own socket") {
 }
 
 TEST_CASE("owner_of: a connection that nobody has is nobody's") {
-  CHECK(owner_of({1, 1}, {{"shop", 1}}).empty());
+  CHECK(socket_owners{{{"shop", 1}}}.owner_of({1, 1}).empty());
 }
 
 } // namespace socket_owner_test

@@ -4,18 +4,34 @@
 #include <string>
 #include <vector>
 
+#include "actors/support/ports.hpp"
 #include "runtime/testing/scenario/story.hpp"
-#include "runtime/testing/simulation/simulated_cluster.hpp"
+#include "runtime/testing/simulation/faulty_directory.hpp"
 
 namespace cafmq::scenario {
+
+using stored_file = simulation::faulty_directory::file_copy;
+using store_copy = std::map<std::string, stored_file>; ///< by path
+/// The simulator keeps metadata files apart from the disk. This prefix marks them in a copy.
+inline constexpr std::string_view metadata_mark = ":";
+
+/// The files of stopped nodes, simulated or real.
+class store_files {
+public:
+  virtual ~store_files() = default;
+  virtual store_copy copy_of(const std::string& node) = 0;
+  virtual void put(const std::string& node, const std::string& path,
+                   const stored_file& content) = 0;
+  virtual void erase(const std::string& broker, const std::string& path) = 0;
+  virtual void wipe(const std::string& node) = 0;
+};
 
 /// Backups of stopped nodes, and the steps that damage single files of a store. Metadata files have
 /// their paths of a real store, below `config/`.
 class store_steps {
 public:
-  /// `cluster` and `of` must outlive it.
-  store_steps(simulation::simulated_cluster& cluster, const story& of)
-      : cluster_(cluster), story_(of) {}
+  /// `files` must outlive it.
+  explicit store_steps(store_files& files) : files_(files) {}
 
   void back_up(const std::string& node);
   void restore(const std::string& node);
@@ -28,15 +44,7 @@ public:
   void forget_damage(const std::string& broker) { originals_.erase(broker); }
 
 private:
-  using file_copy = simulation::faulty_directory::file_copy;
-  using store_copy = std::map<std::string, file_copy>;
-
-  store_copy copy_of(const std::string& node);
-  void put(const std::string& node, const std::string& path, const file_copy& content);
-  void erase(const std::string& broker, const std::string& path);
-
-  simulation::simulated_cluster& cluster_;
-  const story& story_;
+  store_files& files_;
   std::map<std::string, store_copy> backups_;
   std::map<std::string, store_copy> originals_; ///< of files that were damaged since the last start
 };

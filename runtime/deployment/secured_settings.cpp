@@ -1,4 +1,4 @@
-#include "runtime/cli/security/secured_settings.hpp"
+#include "runtime/deployment/secured_settings.hpp"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -8,7 +8,7 @@
 #include "runtime/net/certificate.hpp"
 #include "runtime/net/dial.hpp"
 
-namespace cafmq::program {
+namespace cafmq {
 
 namespace {
 
@@ -124,15 +124,24 @@ std::string secured_text(const std::string& text, const settings& values,
   return file == before ? text : file.dump(2) + "\n";
 }
 
-std::string client_text(const client_config& client) {
+std::string settings_text(const settings& values) {
   const settings defaults;
-  settings values;
-  values.client = client;
-  auto section = nlohmann::ordered_json::object();
-  for (const auto& field : field_table())
-    if (const auto value = field.get(values); value != field.get(defaults))
-      std::visit([&](const auto& one) { section[std::string{field.key}] = one; }, value);
-  return nlohmann::ordered_json{{"client", section}}.dump(2) + "\n";
+  auto file = nlohmann::ordered_json::object();
+  for (const auto& name : values.sections) {
+    auto& section = file[name] = nlohmann::ordered_json::object();
+    for (const auto& field : field_table())
+      if (field.section == name && field.get(values) != field.get(defaults))
+        std::visit([&](const auto& one) { section[std::string{field.key}] = one; },
+                   field.get(values));
+  }
+  return file.dump(2) + "\n";
 }
 
-} // namespace cafmq::program
+std::string client_text(const client_config& client) {
+  settings values;
+  values.sections = {"client"};
+  values.client = client;
+  return settings_text(values);
+}
+
+} // namespace cafmq

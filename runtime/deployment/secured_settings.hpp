@@ -6,7 +6,7 @@
 
 #include "config/settings.hpp"
 
-namespace cafmq::program {
+namespace cafmq {
 
 // What `cafmq security init` writes into a deployment. These functions touch no files.
 
@@ -43,7 +43,8 @@ struct security_choice {
 std::string secured_text(const std::string& text, const settings& values,
                          const certificate_paths& paths, const security_choice& choice);
 
-/// A configuration file with the client settings that differ from the defaults.
+/// A configuration file with the settings that differ from the defaults.
+std::string settings_text(const settings& values);
 std::string client_text(const client_config& client);
 
-} // namespace cafmq::program
+} // namespace cafmq

@@ -1,4 +1,4 @@
-#include "runtime/testing/scenario/virtual/store_steps.hpp"
+#include "runtime/testing/scenario/store_steps.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -6,9 +6,6 @@
 namespace cafmq::scenario {
 
 namespace {
-
-/// The simulator keeps metadata files apart from the disk. This prefix marks them in a copy.
-constexpr std::string_view metadata_mark = ":";
 
 std::string real_path(const std::string& key) {
   return key.starts_with(metadata_mark) ? "config/" + key.substr(metadata_mark.size()) : key;
@@ -29,37 +26,18 @@ bool names_file(const std::string& error, const std::string& path) {
 
 } // namespace
 
-store_steps::store_copy store_steps::copy_of(const std::string& node) {
-  auto files = cluster_.disk(node).copy_files();
-  if (!broker_name_of(story_, node).empty())
-    for (const auto& [name, text] : cluster_.metadata(node).files)
-      files[std::string{metadata_mark} + name] = {{text.begin(), text.end()}};
-  return files;
-}
-
-void store_steps::put(const std::string& node, const std::string& path, const file_copy& content) {
-  if (!path.starts_with(metadata_mark)) return cluster_.disk(node).put(path, content);
-  cluster_.metadata(node).files[path.substr(metadata_mark.size())].assign(content.bytes.begin(),
-                                                                          content.bytes.end());
-}
-
-void store_steps::erase(const std::string& broker, const std::string& path) {
-  if (!path.starts_with(metadata_mark)) return cluster_.disk(broker).erase(path);
-  cluster_.metadata(broker).files.erase(path.substr(metadata_mark.size()));
-}
-
-void store_steps::back_up(const std::string& node) { backups_[node] = copy_of(node); }
+void store_steps::back_up(const std::string& node) { backups_[node] = files_.copy_of(node); }
 
 void store_steps::restore(const std::string& node) {
-  cluster_.wipe(node);
+  files_.wipe(node);
   for (const auto& [path, content] : backups_[node])
-    put(node, path, content);
+    files_.put(node, path, content);
   forget_damage(node);
 }
 
 std::vector<std::string> store_steps::damage(const step& what, const std::string& broker,
                                              const random_source& random) {
-  auto files = copy_of(broker);
+  auto files = files_.copy_of(broker);
   const auto& backup = backups_[broker];
   std::erase_if(files, [&](const auto& file) {
     if (!matches(what.file, real_path(file.first))) return true;
@@ -75,14 +53,14 @@ std::vector<std::string> store_steps::damage(const step& what, const std::string
     paths.push_back(real_path(path));
     originals_[broker].try_emplace(path, content);
     if (what.what == deed::delete_file) {
-      erase(broker, path);
+      files_.erase(broker, path);
       continue;
     }
     if (what.what == deed::revert_file)
       content = backup.at(path);
     else
       content.bytes.resize(what.what == deed::empty_file ? 0 : random() % content.bytes.size());
-    put(broker, path, content);
+    files_.put(broker, path, content);
   }
   return paths;
 }
@@ -91,7 +69,7 @@ bool store_steps::put_back(const std::string& broker, const std::string& error) 
   auto& damaged = originals_[broker];
   const auto is_named = [&](const auto& file) { return names_file(error, real_path(file.first)); };
   for (const auto& file : damaged)
-    if (is_named(file)) put(broker, file.first, file.second);
+    if (is_named(file)) files_.put(broker, file.first, file.second);
   return std::erase_if(damaged, is_named) > 0;
 }
 

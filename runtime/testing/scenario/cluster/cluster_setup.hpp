@@ -1,0 +1,14 @@
+#pragma once
+
+#include <string>
+
+#include "runtime/client/client.hpp"
+#include "runtime/testing/scenario/story.hpp"
+
+namespace cafmq::scenario {
+
+/// Creates a topic of a scenario on a running broker name, or on all if that is empty. It can be
+/// repeated. Returns why the topic is not there as described; empty: it is.
+std::string ensure_topic(const client& through, const topic_role& topic, const std::string& broker);
+
+} // namespace cafmq::scenario

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <optional>
+#include <thread>
+
+#include "runtime/admin/admin.hpp"
+#include "runtime/testing/scenario/cluster/cluster_files.hpp"
+#include "runtime/testing/scenario/real/process_table.hpp"
+
+namespace cafmq::scenario {
+
+/// The nodes of a scenario as processes behind a relay, with a load balancer in front of the name
+/// servers. Functions throw std::runtime_error.
+class real_cluster {
+public:
+  /// Writes the files, and starts nothing yet. `of` must outlive it.
+  real_cluster(const story& of, const story_folder& where);
+
+  /// Starts the nodes that run from the beginning. Returns when the first replica of each broker
+  /// name is its master, and the others are in sync.
+  void start();
+  /// Waits for `problem` to become empty. Returns what it is at the end of `limit`.
+  std::string await(const std::function<std::string()>& problem, std::chrono::milliseconds limit);
+
+  /// Empty: none that runs and is not frozen.
+  std::string master_of(const std::string& broker);
+  /// What the running replicas lack to be in sync with their masters; empty: nothing.
+  std::string unsynced();
+  /// Compares the log of each slave and learner with its master's.
+  std::vector<slave_copy> compare_logs();
+
+  link_relay& relay() { return relay_; }
+  cluster_files& files() { return files_; }
+  process_table& processes() { return processes_; }
+  const story_folder& folder() const { return where_; }
+  std::string store_of(const std::string& node) const {
+    return where_.path + "/" + cluster_files::store_of(node);
+  }
+  /// host:port, at the load balancer.
+  std::string grpc_endpoint() const { return cluster_files::address_at(grpc_port_); }
+  /// Pre: it has started.
+  const client& operator_client() const { return *client_; }
+
+private:
+  local_placement reserve_ports();
+  void start_nodes(std::vector<std::string> names);
+  std::string unsynced(const std::string& broker);
+  std::string log_difference_of(const std::string& master, const std::string& slave) const;
+
+  const story& scenario_;
+  story_folder where_;
+  link_relay relay_;
+  int grpc_port_ = 0;
+  cluster_files files_;
+  std::vector<std::jthread> health_checks_;
+  std::optional<client> client_;
+  process_table processes_; // ends first, so that nothing waits for a frozen node
+};
+
+} // namespace cafmq::scenario
