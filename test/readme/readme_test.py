@@ -22,7 +22,7 @@ TIMEOUT_SECONDS = 45
 NOTHING_CONSUMED = 3  # the exit code of consume --idle-exit
 # The pages, with patterns for output that they omit. Each key must occur in a command of its page.
 PAGES = {
-    "README.md": {"topic create": r"broker-a.*created", "scenario run": r"crash\.html"},
+    "README.md": {"topic create": r"broker-a.*created", "scenario run": r"^0 lost.*real processes.*broker-a-[23] is the master"},
     "docs/tutorial.md": {
         "message find": r"order-17.*two chairs",
         "group show": r"shipping.*lag 1\b",
@@ -30,7 +30,7 @@ PAGES = {
         "cluster show": r"broker-a +master.*slave.*in sync.*controller 3",
         "seq ": r"stored 100, failed 0",
     },
-    "docs/scenarios.md": {"--report": r"broker-a-[23] is the master"},
+    "docs/scenarios.md": {"--report": r"broker-a-[23] is the master", "--real": r"mq1 is isolated.*broker-a-[23] is the master"},
 }
 # The code blocks that a page tells its reader to save.
 SAVED = {"java": "Hello.java", "json": "failover.json"}
@@ -103,3 +103,10 @@ def test_examples(page: str, monkeypatch: pytest.MonkeyPatch) -> None:
             for text in blocks(page, language):
                 Path(name).write_text(text, encoding="utf-8")
         run_examples(cluster, examples, PAGES[page])
+
+
+@pytest.mark.parametrize("page", ["README.md", "docs/client-actors.md"])
+def test_the_actor_program_is_the_example_that_runs(page):
+    program = (ROOT / "examples/actor_client/actor_client.cpp").read_text()
+    assert blocks(page, "cpp")[0] == program
+    assert program.count("\n") <= 35
