@@ -110,3 +110,8 @@ def test_the_actor_program_is_the_example_that_runs(page):
     program = (ROOT / "examples/actor_client/actor_client.cpp").read_text()
     assert blocks(page, "cpp")[0] == program
     assert program.count("\n") <= 35
+
+
+@pytest.mark.parametrize("page", ["README", "docs/tutorial"])
+def test_the_translation_has_the_same_commands(page):
+    assert blocks(f"{page}.zh-CN.md", r"\w+") == blocks(f"{page}.md", r"\w+") != []
