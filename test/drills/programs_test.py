@@ -84,3 +84,21 @@ def test_cluster_start_runs_the_replicas_of_a_scenario(tmp_path):
     finally:
         run(PROGRAM, "cluster", "stop", *place)
     assert "FIFO" in (tmp_path / "data/store-broker-a-2/config/topics.json").read_text()
+
+
+def test_no_result_is_green_without_evidence(tmp_path):
+    junit = tmp_path / "result.xml"
+    keys = ONE_BROKER | {"expect": {"shop": {"lostAtMost": 0}}}
+    assert failures(play(write(tmp_path, **keys), "--junit", junit)) == {}
+    run(PROGRAM, "scenario", "run", write(tmp_path, **keys, typo=1), "--junit", junit, code=2)
+    assert "<error" in junit.read_text()
+    file = write(tmp_path, **keys | {"brokers": {"broker-a": {"brokerPermission": 4}}})
+    run(PROGRAM, "scenario", "run", file, "--report", file, code=2)
+    assert list(failures(play(file))) == ["shop loses at most 0 messages"]
+
+
+def test_a_former_master_forwards_the_sends_of_a_simulated_java_client(tmp_path):
+    init_cluster(tmp_path)
+    file = write(tmp_path, proxies=False, lasts="3s", clients={"java": {"sends": "orders", "sdk": "remoting", "every": "100ms"}},
+                 steps=[{"at": "1s", "promote": "slave of broker-a"}], expect={"java": {"failedSendsAtMost": 0}})
+    assert failures(play(file)) == {}

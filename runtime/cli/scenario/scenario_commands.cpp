@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
@@ -67,6 +68,11 @@ seed_range seeds_of(const run_options& options) {
 }
 
 story read_or_fail(const std::string& file) {
+  if (std::error_code unknown; std::filesystem::is_directory(file, unknown))
+    throw command_failed(
+      exit_code::wrong_use,
+      file
+        + R"( is a folder; name it with "cluster" in a scenario file, as docs/scenarios.md shows)");
   auto read = read_story(read_file(file), file);
   if (!read.faults.empty()) throw command_failed(exit_code::wrong_use, to_lines(read.faults));
   return std::move(read.what);
@@ -255,6 +261,14 @@ exit_code run(const run_options& options) {
     throw command_failed(exit_code::wrong_use,
                          "--stop-at ends the run before it is checked, so it cannot be combined "
                          "with --seeds, --junit, --report, --shrink or --json");
+  for (const auto& output : {options.report, options.junit})
+    if (std::error_code missing; std::filesystem::equivalent(output, options.file, missing))
+      throw command_failed(exit_code::wrong_use, output + " is the scenario; choose another file");
+  // Whatever ends this run early must not leave the result of an earlier one.
+  if (!options.junit.empty())
+    write_file(options.junit,
+               junit_document(junit_error("the run has not reached its end; see its output",
+                                          origin_of(options, options.seed))));
   const auto what = read_or_fail(options.file);
   return options.seeds.empty() ? play_here(what, origin_of(options, options.seed), options)
                                : play_range(what, options);

@@ -268,6 +268,8 @@ private:
         miss(key, "group", name, known);
       else if (form.of == step_object::producers)
         miss(key, "producer", name, known);
+      else if (disturbs(what.what, step_disturbs::sites))
+        miss(key, "site", name, {first_site, standby_site});
       else if (of_processes)
         miss_process(key, name);
       else

@@ -145,7 +145,7 @@ void simulated_cluster::add_client(const std::string& name, const client_config&
 void simulated_cluster::listen_for_remoting(machine& one) {
   gateway::session_maker sessions;
   const auto* node = std::get_if<broker_machine>(&one.role);
-  if (node != nullptr && has_proxies)
+  if (node != nullptr && (has_proxies || has_forwarding))
     sessions = inside(one.name, [&] {
       return tunneling_broker_sessions(system.system(), node->parts.broker(),
                                        node->parts.config()->get(), clock(one.name),

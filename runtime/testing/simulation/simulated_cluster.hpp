@@ -122,6 +122,8 @@ public:
   bool has_sdk_clients = false;
   /// Remoting clients without a user are told of new routes, too. Set it likewise.
   bool has_route_push = false;
+  /// A former master forwards remoting requests, as it always does with proxies. Set it likewise.
+  bool has_forwarding = false;
   /// The name servers and controllers of a second site, whose brokers are the learners. Likewise.
   std::set<std::string> standby_nodes;
   event_port tell = log_event; ///< of clients that are started from now on

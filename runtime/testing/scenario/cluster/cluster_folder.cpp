@@ -170,11 +170,18 @@ private:
       return fault(file.path, "is replica " + id + " of " + own.broker_name + ", and so is "
                                 + twin->path
                                 + "; correct brokerId, or delete the folder of a replaced machine");
-    if (own.controller_addr.empty() != (scenario_.controllers == 0))
-      return fault(file.path,
-                   own.controller_addr.empty()
-                     ? "has no controllerAddr; in a scenario with controllers all brokers use them"
-                     : "names controllers; add their configuration files to the folder");
+    const bool is_standby_replica = own.async_learner && own.has_other_site();
+    const auto controllers =
+      is_standby_replica ? scenario_.standby_controllers : controllers_of(scenario_);
+    const auto& name_servers =
+      is_standby_replica ? scenario_.standby_name_servers : scenario_.name_servers;
+    if (own.controller_addr.size() != controllers.size()
+        || own.namesrv_addr.size() > name_servers.size())
+      fault(file.path,
+            "names " + std::to_string(own.namesrv_addr.size()) + " name servers and "
+              + std::to_string(own.controller_addr.size()) + " controllers, but the folder has "
+              + std::to_string(name_servers.size()) + " and " + std::to_string(controllers.size())
+              + "; name the folder with the files of all machines, or correct this file");
     const bool is_fixed_slave = own.broker_role == broker_role_type::slave;
     if (&first == &file && (is_fixed_slave || own.async_learner))
       return fault(file.path, "copies " + own.broker_name + "; add the file of its master");

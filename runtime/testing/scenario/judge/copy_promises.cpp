@@ -57,6 +57,9 @@ bool waits_for_a_slave(const evidence& seen, std::string_view broker) {
 verdict synchronous_sends_are_copied(const evidence& seen) {
   finding alone;
   const copy_marks marks{seen};
+  const auto* advice = std::ranges::count(values_of(seen.of, "brokerRole"), "ASYNC_MASTER") > 0
+                         ? "; check that each replica has brokerRole=SYNC_MASTER"
+                         : "";
   for (const auto& message : seen.messages) {
     if (message.outcome != send_outcome::acknowledged || !message.was_copied
         || message.position < 0)
@@ -67,7 +70,7 @@ verdict synchronous_sends_are_copied(const evidence& seen) {
     if (marks.have(message, broker)) continue;
     alone.add(message.told_at, broker, [&] {
       return "message " + std::string{message.name} + " was acknowledged at "
-             + moment_text(message.told_at) + ", and no slave had it";
+             + moment_text(message.told_at) + ", and no slave had it" + advice;
     });
   }
   for (const auto& retry : seen.run.events) {

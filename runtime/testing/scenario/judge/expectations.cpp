@@ -221,7 +221,7 @@ verdict pauses_at_most(const evidence& seen, const sender_expectation& expected,
   return result;
 }
 
-verdict loses_at_most(const std::string& who, std::int64_t lost_max,
+verdict loses_at_most(const evidence& seen, const std::string& who, std::int64_t lost_max,
                       const std::set<const message_fate*>& lost) {
   verdict result{who + " loses at most " + std::to_string(lost_max) + " messages",
                  std::ssize(lost) <= lost_max, grouped(std::ssize(lost)) + " lost"};
@@ -229,6 +229,10 @@ verdict loses_at_most(const std::string& who, std::int64_t lost_max,
     result.detail += ", first " + told_text(**lost.begin());
     result.at = (*lost.begin())->told_at;
     result.who = who;
+  } else if (std::ranges::count(seen.messages, send_outcome::acknowledged, &message_fate::outcome)
+             == 0) {
+    result.is_kept = false;
+    result.detail = "no send was acknowledged, so this run cannot show that";
   }
   return result;
 }
@@ -257,7 +261,7 @@ std::vector<verdict> judge_group(const evidence& seen, const group_expectation& 
   std::vector<verdict> verdicts;
   const auto& group = expected.group;
   if (expected.lost_max)
-    verdicts.push_back(loses_at_most(group, *expected.lost_max, missed_by(seen, group)));
+    verdicts.push_back(loses_at_most(seen, group, *expected.lost_max, missed_by(seen, group)));
   else if (expected.everything)
     verdicts.push_back(consumes_everything(seen, group));
   if (expected.in_order) verdicts.push_back(consumes_in_order(seen, group));
@@ -283,7 +287,7 @@ std::vector<verdict> judge_sender(const evidence& seen, const sender_expectation
     for (const auto& message : seen.messages)
       if (message.sender == number && lost.contains(std::string{message.name}))
         own.insert(&message);
-    verdicts.push_back(loses_at_most(expected.client, *expected.lost_max, own));
+    verdicts.push_back(loses_at_most(seen, expected.client, *expected.lost_max, own));
   }
   if (expected.failed_max) verdicts.push_back(failed_at_most(seen, expected, number));
   if (expected.uncopied_max) verdicts.push_back(uncopied_at_most(seen, expected, *role, number));

@@ -32,8 +32,8 @@ namespace {
   ::execvp(words.front(), words.data());
   const auto why = std::generic_category().message(errno);
   std::fprintf(stderr,
-               "cannot run '%s': %s. Give the program and each argument as one string of "
-               "an array; paths are relative to the scenario file\n",
+               "cannot run '%s': %s. Write the program and each argument as one string of an "
+               "array, and ./ before a program beside the scenario file\n",
                words.front(), why.c_str());
   ::_exit(127);
 }

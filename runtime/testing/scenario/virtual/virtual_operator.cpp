@@ -5,6 +5,7 @@
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/delay.hpp"
+#include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/held_messages.hpp"
@@ -92,7 +93,10 @@ caf::error virtual_performance::operate(const step& what) {
     done.who = {name};
     auto problem = operate_on(done, name);
     if (code_of(problem) == errc::config_invalid) return problem;
-    const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
+    const auto but = problem ? ", but: " + cafmq::sentence(problem)
+                     : disturbs(what.what, step_disturbs::sites)
+                       ? " as soon as the command succeeds"
+                       : "";
     tell({{}, happening::step_done, name, {}, {}, to_text(done) + but});
   }
   return {};

@@ -138,6 +138,10 @@ caf::error virtual_performance::open(const story& of) {
                         + " runs a program, which needs real processes; add --real");
   story_ = of;
   cluster_.has_route_push = of.has_route_push;
+  cluster_.has_forwarding =
+    of.has_route_push || std::ranges::any_of(of.clients, [](const client_role& one) {
+      return one.sdk == "remoting" && std::holds_alternative<sender_role>(one.does);
+    });
   cluster_.has_proxies = of.proxies;
   cluster_.has_sdk_clients = has_sdk_clients(of);
   begun_ = cluster_.system.now();

@@ -65,6 +65,15 @@ TEST_CASE("cluster_folder: settings are taken over, and no address, path or pass
         != std::string::npos);
 }
 
+TEST_CASE("cluster_folder: a folder that lacks a machine is refused") {
+  const cafmq::test::temporary_directory given;
+  fs::copy(fs::path{cafmq::test::folder} / "../config/defaults/three-replicas", given.path());
+  fs::remove(given / "name-server-3.json");
+  story scenario;
+  CHECK(to_lines(read_cluster_folder(given.path(), scenario)).find("has 2 and 2")
+        != std::string::npos);
+}
+
 TEST_CASE("node_settings: a simulated broker takes the largest message that a real one does") {
   const auto read = read_story(R"({"brokers": {"a": {}}, "topics": {"t": {}}, "lasts": "1s",
     "clients": {"shop": {"sends": "t", "messages": 2, "size": 4000000,

@@ -5,7 +5,7 @@
 #include "messages/errors.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
-#include "runtime/testing/scenario/virtual/store_steps.hpp"
+#include "runtime/testing/scenario/virtual/simulated_stores.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::scenario::virtual_operator_test {
@@ -99,7 +99,8 @@ TEST_CASE(
   cluster.add_broker("broker-a", {});
   auto& files = cluster.metadata("broker-a").files;
   files = {{"a.json", "old a"}, {"b.json", "old b"}};
-  store_steps steps{cluster, of};
+  simulated_stores simulated{cluster, of};
+  store_steps steps{simulated};
   steps.back_up("broker-a");
   files = {{"a.json", "new a"}, {"b.json", "old b"}};
   const auto damage = [&](deed what, const std::string& file) {
