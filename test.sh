@@ -21,5 +21,4 @@ if [ $# -gt 0 ]; then
 fi
 # shellcheck disable=SC2086 # these are words
 [ -z "$targets" ] || build build -- $targets
-# One more than the cores, because the real-time suites mostly wait.
-exec ctest --test-dir build --parallel $(($(compile_jobs) + 1)) --output-on-failure "$@"
+exec ctest --test-dir build --parallel "$(compile_jobs)" --output-on-failure "$@"

@@ -51,7 +51,7 @@ public:
       fault(path + "consumes", "needs the key group");
     if (application.group.empty()) return;
     if (const auto named = check_name(group_name{application.group}); !named)
-      fault(path + "group", sentence(named.error()));
+      fault(path + "group", cafmq::sentence(named.error()));
     for (const auto& client : of_.clients)
       if (const auto* member = std::get_if<member_role>(&client.does);
           member ? member->group == application.group : client.name == application.group)
@@ -66,13 +66,13 @@ private:
 
   void check_member(const std::string& path, const member_role& member) {
     if (const auto named = check_name(group_name{member.group}); !named)
-      fault(path + "group", sentence(named.error()));
+      fault(path + "group", cafmq::sentence(named.error()));
     if (member.pops.count() > 0 && member.broadcasting)
       fault(path + "pops", "shares messages, and a broadcasting member gets all; omit one");
     if (member.filter.empty()) return;
     if (member.tags != "*") fault(path + "filter", "cannot be combined with tags; omit tags");
     if (const auto read = property_filter::parse(member.filter); !read)
-      fault(path + "filter", sentence(read.error()));
+      fault(path + "filter", cafmq::sentence(read.error()));
   }
 
   void check_deferral(const std::string& path, const sender_role& sender) {

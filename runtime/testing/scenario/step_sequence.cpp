@@ -100,7 +100,7 @@ std::vector<config_fault> check_sequence(const story& of) {
       return {
         {"",
          "steps[" + std::to_string(index) + "]." + std::string{form_of(of.steps[index].what).key},
-         sentence(taken.error()), ""}};
+         cafmq::sentence(taken.error()), ""}};
     }
   return {};
 }

@@ -153,10 +153,10 @@ std::string real_operator::resend_truncated(const std::string& replica, const st
                 .message();
     if (problem.empty()) note(audit_entry::kind::resent_truncated, "", one.record.body);
   });
-  if (!files) problem = sentence(files.error());
+  if (!files) problem = cafmq::sentence(files.error());
   if (!problem.empty()) return "what " + replica + " has set aside cannot be resent: " + problem;
   for (const auto& path : *files)
-    if (const auto removed = disk.remove(path); !removed) return sentence(removed.error());
+    if (const auto removed = disk.remove(path); !removed) return cafmq::sentence(removed.error());
   return {};
 }
 
