@@ -99,7 +99,7 @@ TEST_CASE(
     {"at": "after apend on broker-a", "kill": "billing"}
   ],
   "lasts": "10s",
-  "expect": {"biling": {}, "shop": {"lagAtMost": 0}, "billing-1": {}}
+  "expect": {"biling": {}, "shop": {"inOrder": 0}, "billing-1": {}}
 })");
   CHECK(
     told
@@ -114,7 +114,7 @@ f:10: steps.kil: is not a known key (did you mean kill?)
 f:11: steps.kill: there is no process brokr-a (did you mean broker-a?)
 f:12: steps.at: 20s is after the end of the scenario; it lasts 10s
 f:13: steps.at: must be a time, or begin with one of before append, after append, after sync, after answer, before offsets (did you mean after append?)
-f:16: expect.shop.lagAtMost: is not a known key here; the keys are failedSendsAtMost, uncopiedSendsAtMost, pauseAtMost
+f:16: expect.shop.inOrder: is not a known key here; the keys are failedSendsAtMost, uncopiedSendsAtMost, lostAtMost, pauseAtMost
 f:16: expect.biling: there is no group or sending client biling (did you mean billing?)
 f:16: expect.billing-1: is a member of a group; put expectations for the whole group at billing)");
 }

@@ -13,7 +13,7 @@ using namespace cafmq::scenario;
 
 namespace {
 
-std::set<std::string> processes_of(const story& of) {
+std::set<std::string> expected_processes(const story& of) {
   std::set<std::string> result{of.name_servers.begin(), of.name_servers.end()};
   for (const auto& broker : of.brokers)
     result.insert(broker.name);
@@ -41,7 +41,7 @@ TEST_CASE("an invented story: is short and has everything that it speaks of") {
   for (std::uint64_t seed = 0; seed < 2'000; ++seed) {
     CAPTURE(seed);
     const auto invented = invent(seed);
-    const auto processes = processes_of(invented);
+    const auto processes = expected_processes(invented);
     CHECK(processes.size()
           == invented.name_servers.size() + invented.brokers.size() + invented.clients.size()
                + static_cast<std::size_t>(invented.controllers));
