@@ -114,27 +114,29 @@ struct slave_copy {
 /// A fact that clients cannot see, for the ledger.
 struct audit_entry {
   enum class kind : std::uint8_t {
-    skipped,          ///< `length` passed, which the times of the history leave out
-    removed,          ///< retention has removed this record from a replica
-    destroyed,        ///< a step took the last copy of this record, or let a failover discard it
-    recalled,         ///< the broker confirmed the recall
-    recall_unknown,   ///< the recall got no response
-    resent,           ///< a dead letter of the group `who`
-    committed,        ///< the offset of the group `who` when its master was stopped
-    replicated,       ///< the offset of the group `who` that all replicas had before a fault
-    dead_letter,      ///< of the group `who`, at the end
-    kept,             ///< on the master at the end, as a retry, or perhaps hidden in its queue
-    parked,           ///< a transaction, at the end
-    not_set_aside,    ///< the replica `who` truncated this record and kept no copy
-    set_aside,        ///< the fixed master `who` gave up this record for the longer log of a slave
-    unrelated_log,    ///< the master `who` leads with a log that another replica has never had
-    recall_lost,      ///< the record of this message's recall was destroyed
-    stored_twice,     ///< the master had two timers for this message when it was recalled
-    resent_truncated, ///< the operator sent this set-aside message again
-    progress,         ///< the offset of the group `who` at its master, before a stop or a skip
-    sent_to,          ///< its producer has sent it to this broker; only with a drain
-    excused,          ///< the simulation has made the allowance `cause` for the replica `who`
-    first_offset,     ///< of a queue at its master, before time is skipped
+    skipped,           ///< `length` passed, which the times of the history leave out
+    removed,           ///< retention has removed this record from a replica
+    destroyed,         ///< a step took the last copy of this record, or let a failover discard it
+    recalled,          ///< the broker confirmed the recall
+    recall_unknown,    ///< the recall got no response
+    resent,            ///< a dead letter of the group `who`
+    committed,         ///< the offset of the group `who` when its master was stopped
+    replicated,        ///< the offset of the group `who` that all replicas had before a fault
+    dead_letter,       ///< of the group `who`, at the end
+    kept,              ///< on the master at the end, as a retry, or perhaps hidden in its queue
+    parked,            ///< a transaction, at the end
+    not_set_aside,     ///< the replica `who` truncated this record and kept no copy
+    set_aside,         ///< the fixed master `who` gave up this record for the longer log of a slave
+    unrelated_log,     ///< the master `who` leads with a log that another replica has never had
+    recall_lost,       ///< the record of this message's recall was destroyed
+    stored_twice,      ///< the master had two timers for this message when it was recalled
+    resent_truncated,  ///< the operator sent this set-aside message again
+    progress,          ///< the offset of the group `who` at its master, before a stop or a skip
+    sent_to,           ///< its producer has sent it to this broker; only with a drain
+    excused,           ///< the simulation has made the allowance `cause` for the replica `who`
+    first_offset,      ///< of a queue at its master, before time is skipped
+    taken_over,        ///< the first master of a promoted site had this record
+    recall_taken_over, ///< the same for the record of this message's recall
   };
   story_time at{0};
   kind what;
@@ -146,6 +148,7 @@ struct audit_entry {
   bool is_last = false;   ///< its broker name has no other record of the message for this group
   bool is_in_gap = false; ///< a later record of its log has survived
   /// If a failover has discarded it: the new master, and the replicas that still had it.
+  /// For `replicated`, `holders` are the consumers that may have fetched older messages before.
   std::string successor{};
   std::vector<std::string> holders{};
 };

@@ -77,8 +77,16 @@ std::optional<allowance> reason_to_lead_without(const evidence& seen, const mess
 /// The old site has acknowledged it, too late for the learners.
 bool is_beyond_learners(const evidence& seen, const message_fate& message, story_time until) {
   return std::ranges::any_of(seen.replicas.forced_moves(), [&](const auto& move) {
-    return move.by.at <= until && seen.send_ended(message) >= move.copied
-           && message.sent_at <= move.until
+    const auto was_copied = [&](const audit_entry* one) {
+      return one->what == audit_entry::kind::taken_over && one->at >= move.by.at
+             && one->at <= std::min(move.until, until)
+             && one->place.broker == seen.broker_of(message)
+             && (message.queue == unknown
+                 || (one->place.queue == seen.queue(message.queue).number
+                     && one->place.offset == message.offset));
+    };
+    return std::ranges::none_of(message.audit, was_copied) && move.by.at <= until
+           && seen.send_ended(message) >= move.copied && message.sent_at <= move.until
            && (message.member == unknown
                || is_in_standby_site(seen.of, std::string{seen.master_of(message)})
                     != is_in_standby_site(seen.of, move.by.who.front()));
@@ -137,8 +145,9 @@ std::optional<allowance> reason_to_be_gone(const evidence& seen, const message_f
   }
   if (is_stored) return std::nullopt;
   if (!message.is_confirmed() && seen.of.controllers > 0) return allowance::unconfirmed_send;
-  // Only the simulated operator always resends what the old site has set aside.
-  if (!seen.run.end.has_read_disks && is_beyond_learners(seen, message, until))
+  // The operator resends what the old site has set aside, unless a step has destroyed that.
+  if (!seen.run.end.has_read_disks && std::ranges::any_of(seen.of.steps, changes_store, &step::what)
+      && is_beyond_learners(seen, message, until))
     return allowance::forced_site;
   return group.empty() ? reason_to_resend(seen, message) : std::nullopt;
 }

@@ -20,7 +20,7 @@ disturbances::disturbances(const story& of, const chronicle& run) : story_(of), 
 
 bool disturbances::is_client(std::string_view process) const {
   return std::ranges::count(story_.clients, process, &client_role::name) > 0
-         || (is_program(story_, std::string{process}) && consumers_of(story_, process).empty());
+         || is_program(story_, std::string{process});
 }
 
 const step* disturbances::step_done_by(const event& what) const {
@@ -67,6 +67,7 @@ void disturbances::add_step(std::size_t index) {
     to = (repair == later.end() ? last : repair->at) + fault->by;
   }
   const auto from = fault->point ? done.at : std::min(fault->at, done.at);
+  if (form_of(fault->what).of == step_object::groups) return periods_.push_back({{}, from, to});
   bool has_client = false;
   for (const auto& name : fault->who)
     if (is_client(name)) {

@@ -12,6 +12,7 @@
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
+#include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 
@@ -220,7 +221,8 @@ public:
             && faults_.concern({seen_.processes[message.sender]}, message.sent_at - recovery_,
                                delivery.repeated_at)))
       return allowance::redelivery_after_fault;
-    if (group_.is_slow || has_waited_for_failure(number, delivery)) return allowance::slow_listener;
+    if (has_met_slow_listener(number, delivery) || has_waited_for_failure(number, delivery))
+      return allowance::slow_listener;
     if (rebalance_may_repeat(seen_, group_, delivery.begun_at - recovery_, delivery.repeated_at))
       return allowance::remoting_rebalance;
     return std::nullopt;
@@ -256,6 +258,28 @@ private:
     const auto& first = first_delivery(number);
     return std::ranges::any_of(deliveries_, [&](const seen_event* one) {
       return one->message == number && (one->queue != first.queue || one->offset != first.offset);
+    });
+  }
+
+  /// A slow consumer had popped it, and its invisible time can have ended. Or one was working in
+  /// its queue, at it or before it, and a queue changed hands between the two deliveries.
+  bool has_met_slow_listener(std::int32_t number, const audience::delivery& delivery) const {
+    const auto& first = first_delivery(number);
+    const auto moves_queue = [&](const seen_event& one) {
+      return one.what == happening::took_queue && one.queue == first.queue
+             && one.at >= seen_.message(number).sent_at && one.at <= delivery.repeated_at
+             && std::ranges::count(consumers_, seen_.processes[one.process]) > 0;
+    };
+    return std::ranges::any_of(deliveries_, [&](const seen_event* one) {
+      const auto& consumer = seen_.of.clients[static_cast<std::size_t>(one->process)];
+      if (one->queue != first.queue || one->offset > first.offset || one->at < first.at
+          || one->at > delivery.repeated_at || !has_slow_listener(seen_.of, consumer))
+        return false;
+      const auto invisible = std::get<member_role>(consumer.does).pops;
+      return invisible > 0s
+               ? one->message == number
+                   && seen_.message(number).sent_at + invisible <= delivery.repeated_at + 1ms
+               : std::ranges::any_of(seen_.events, moves_queue);
     });
   }
 

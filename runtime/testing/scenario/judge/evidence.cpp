@@ -11,29 +11,6 @@ namespace cafmq::scenario {
 
 namespace {
 
-/// A queue that moves is taken from a member that has not finished within queueReleaseTimeout, and
-/// a member works on a few messages at a time.
-std::chrono::milliseconds long_work(const story& of) {
-  auto shortest = std::chrono::milliseconds::max();
-  for (const auto& broker : of.brokers)
-    shortest = std::min(
-      shortest, milliseconds_in(broker.settings, "queueReleaseTimeout", std::chrono::seconds{20}));
-  return shortest / 4;
-}
-
-/// A consumer that is stopped waits only `awaitTermination` for a listener with a whole batch.
-bool abandons_batch(const story& of, const client_role& client, const member_role& member) {
-  const auto text = setting(client.settings, "consumeMessageBatchMaxSize");
-  int batch = 1;
-  std::from_chars(text.data(), text.data() + text.size(), batch);
-  const auto stops = [&](const step& one) {
-    return one.what == deed::stop && std::ranges::count(one.who, client.name) > 0;
-  };
-  return member.takes * batch
-           >= milliseconds_in(client.settings, "awaitTermination", std::chrono::seconds{5})
-         && std::ranges::any_of(of.steps, stops);
-}
-
 /// Gaps beyond this are not drawn out offset by offset: the message counts as misplaced.
 std::int64_t offset_span_max(const last_look& end) {
   return 1'000 + 2 * static_cast<std::int64_t>(end.messages.size());
@@ -90,10 +67,6 @@ void evidence::list_audiences() {
     // Members are meant to subscribe alike; where they do not, messages pass unseen (C16).
     known->is_choosy |= setting(client.settings, "consumeFromWhere") == "CONSUME_FROM_TIMESTAMP"
                         || subscription_of(*known->role) != subscription_of(*member);
-    // The proxy renews the messages of a gRPC push consumer.
-    const bool is_slow = member->takes >= long_work(of) && !uses_grpc(client);
-    known->is_slow |=
-      is_slow || outlasts_invisible_time(*member) || abandons_batch(of, client, *member);
     known->has_lanes |=
       !member->lane_of.empty() || std::ranges::any_of(of.clients, [&](const client_role& one) {
         const auto* other = std::get_if<member_role>(&one.does);

@@ -88,7 +88,6 @@ struct audience {
   const member_role* role = nullptr; ///< of its first member
   story_time pops{0};     ///< nobody else gets a message for so long; 0: members own queues
   bool is_there = false;  ///< some member ran at some time
-  bool is_slow = false;   ///< some listener may exceed a timeout
   bool has_lanes = false; ///< it is a lane or has one, so it gets only some messages
   struct delivery {
     story_time begun_at{-1};    ///< first; -1: never

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
@@ -116,7 +117,38 @@ std::optional<allowance> reason_to_survive(const evidence& seen, const message_f
       || restores_moved_timers(seen.of, recall.at))
     return allowance::recalled_duplicate;
   if (message.first(fact::recall_lost)) return allowance::lost_recall;
+  if (message.first(fact::recall_taken_over)) return std::nullopt;
   return seen.replicas.left_behind(recall.at, delivered);
+}
+
+/// By how much the clock of a master that can have released the message until `at` was ahead of
+/// the clock of an earlier master, at most. A drain takes timers to other broker names.
+story_time clock_gain(const evidence& seen, const message_fate& message, story_time at) {
+  std::set<story_time> moments{message.sent_at};
+  for (const auto& one : seen.run.events)
+    if ((one.what == happening::leads || one.what == happening::step_done)
+        && one.at > message.sent_at && one.at <= at)
+      moments.insert(one.at);
+  const bool is_anywhere = seen.broker_of(message).empty() || message.stored_on.size() > 1
+                           || has_step(seen.of, {deed::drain});
+  story_time lowest = story_time::max(), gain{0};
+  for (const auto moment : moments)
+    for (const auto before : {story_time{1}, story_time{0}}) {
+      auto highest = story_time::min();
+      for (const auto& broker : broker_names(seen.of)) {
+        if (!is_anywhere && broker != seen.broker_of(message)) continue;
+        const auto master = seen.replicas.master_at(broker, moment - before);
+        story_time lead{0};
+        for (const auto& one : seen.of.steps)
+          if (one.what == deed::move_clock && one.at <= moment - before
+              && std::ranges::count(one.who, master) > 0)
+            lead += one.by;
+        lowest = std::min(lowest, lead);
+        highest = std::max(highest, lead);
+      }
+      gain = std::max(gain, highest - lowest);
+    }
+  return gain;
 }
 
 } // namespace
@@ -222,7 +254,7 @@ verdict delayed_messages_come_in_time(const evidence& seen) {
     const auto by =
       shortest_delay(seen.of, seen.role_of(message)) - rounding - time.between(message.sent_at, at);
     if (by >= story_time{0}
-        && !(by < clock_skew(seen.of, at) && early.excuses(seen.of, allowance::early_timer)))
+        && !(by < clock_gain(seen, message, at) && early.excuses(seen.of, allowance::early_timer)))
       early.add(at, message.waits_at, [&] {
         return "message " + std::string{message.name} + ", sent at " + moment_text(message.sent_at)
                + ", was delivered too early, at " + moment_text(at);

@@ -63,6 +63,20 @@ bool may_go_back_on_all(const audit_entry& commit, const event& again, const sto
   });
 }
 
+/// Whether the consumer can have fetched this message before the commit was replicated. It has not
+/// if its request, its start or its ownership of the queue began later.
+bool was_fetched_before(const audit_entry& commit, const event& again, const chronicle& run) {
+  if (std::ranges::count(commit.holders, again.who) == 0) return false;
+  if (again.waited.count() > 0) return again.at - again.waited <= commit.at;
+  auto queue = commit.place;
+  queue.offset = -1;
+  return std::none_of(run.events.data(), &again, [&](const event& one) {
+    return one.at > commit.at && one.who == again.who
+           && (one.what == happening::started
+               || (one.what == happening::took_queue && one.place == queue));
+  });
+}
+
 } // namespace
 
 verdict offsets_do_not_go_back(const evidence& seen) {
@@ -79,7 +93,9 @@ verdict offsets_do_not_go_back(const evidence& seen) {
       place.offset = commit.place.offset;
       const auto& consumer = *std::ranges::find(of.clients, one.who, &client_role::name);
       return one.place.offset < commit.place.offset && place == commit.place
-             && std::get<member_role>(consumer.does).group == commit.who;
+             && std::get<member_role>(consumer.does).group == commit.who
+             && !std::get<member_role>(consumer.does).broadcasting
+             && !was_fetched_before(commit, one, run);
     };
     const auto again = std::ranges::find_if(run.events, is_repeat);
     if (again != run.events.end()

@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/judge/timeout_rules.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <limits>
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
@@ -9,6 +10,40 @@
 namespace cafmq::scenario {
 
 using namespace std::chrono_literals;
+
+namespace {
+
+/// A queue that moves is taken from a member that has not finished within queueReleaseTimeout, and
+/// a member works on a few messages at a time.
+std::chrono::milliseconds long_work(const story& of) {
+  auto shortest = std::chrono::milliseconds::max();
+  for (const auto& broker : of.brokers)
+    shortest = std::min(
+      shortest, milliseconds_in(broker.settings, "queueReleaseTimeout", std::chrono::seconds{20}));
+  return shortest / 4;
+}
+
+/// A consumer that is stopped waits only `awaitTermination` for a listener with a whole batch.
+bool abandons_batch(const story& of, const client_role& client, const member_role& member) {
+  const auto text = setting(client.settings, "consumeMessageBatchMaxSize");
+  int batch = 1;
+  std::from_chars(text.data(), text.data() + text.size(), batch);
+  const auto stops = [&](const step& one) {
+    return one.what == deed::stop && std::ranges::count(one.who, client.name) > 0;
+  };
+  return member.takes * batch
+           >= milliseconds_in(client.settings, "awaitTermination", std::chrono::seconds{5})
+         && std::ranges::any_of(of.steps, stops);
+}
+
+} // namespace
+
+bool has_slow_listener(const story& of, const client_role& consumer) {
+  const auto& member = std::get<member_role>(consumer.does);
+  // The proxy renews the messages of a gRPC push consumer.
+  return (member.takes >= long_work(of) && !uses_grpc(consumer)) || outlasts_invisible_time(member)
+         || abandons_batch(of, consumer, member);
+}
 
 bool may_stay_undecided(const story& of, const disturbances& faults, std::string_view producer,
                         story_time sent, story_time acknowledged) {

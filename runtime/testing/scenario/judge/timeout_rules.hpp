@@ -17,4 +17,7 @@ bool may_stay_undecided(const story& of, const disturbances& faults, std::string
 bool may_time_out(const story& of, const disturbances& faults, std::string_view group,
                   story_time sent);
 
+/// Whether its work can outlast an invisible time, or the wait for a queue or for its own stop.
+bool has_slow_listener(const story& of, const client_role& consumer);
+
 } // namespace cafmq::scenario

@@ -145,6 +145,7 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   look(); // before the others truncate
   // No operator will resend what they truncate. The ledger decides whether it could be lost.
   if (!is_long_running(story_)) return discard_for(process, allowance::unreachable_replica);
+  const bool has_moved = takes_over_site(process);
   if (!are_related(cluster_, replicas_of(story_, process)))
     add({.what = audit_entry::kind::unrelated_log, .who = process});
   if (!has_controllers) {
@@ -160,8 +161,23 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   const bool may_lose = std::ranges::any_of(replicas, [&](const broker_role* one) {
     return setting(settings_of(story_, *one), "brokerRole") != "SYNC_MASTER";
   });
-  if (may_lose && contents_of(cluster_, story_, {process}).end >= required_ends_[process])
+  // What the former site has set aside must come back with the resend.
+  if (may_lose && !has_moved
+      && contents_of(cluster_, story_, {process}).end >= required_ends_[process])
     discard_for(process, allowance::async_failover);
+}
+
+bool record_watch::takes_over_site(const std::string& master) {
+  const auto broker = broker_name_of(story_, master);
+  const bool is_standby = is_in_standby_site(story_, master);
+  if (std::exchange(is_led_by_standby_[broker], is_standby) == is_standby) return false;
+  for (auto [key, entry] : contents_of(cluster_, story_, {master}).records) {
+    if (const auto recall = recalls_.find({broker, key}); recall != recalls_.end())
+      add({.what = audit_entry::kind::recall_taken_over, .message = recall->second});
+    entry.what = audit_entry::kind::taken_over;
+    if (!entry.message.empty() && entry.who.empty()) add(std::move(entry));
+  }
+  return true;
 }
 
 void record_watch::elects(const std::string& process) {
@@ -267,11 +283,11 @@ void record_watch::note_progress(const std::string& master) {
 
 void record_watch::note_replicated_offsets(const std::string& broker) {
   for (const auto& group : groups_in(story_))
-    if (!may_hold_old_messages(cluster_, story_, group))
-      for (const auto& [queue, offset] : replicated_offsets(cluster_, story_, broker, group))
-        add({.what = audit_entry::kind::replicated,
-             .who = group,
-             .place = {queue.topic.value, broker, queue.id.value, offset.value}});
+    for (const auto& [queue, offset] : replicated_offsets(cluster_, story_, broker, group))
+      add({.what = audit_entry::kind::replicated,
+           .who = group,
+           .place = {queue.topic.value, broker, queue.id.value, offset.value},
+           .holders = holders_of_old_messages(cluster_, story_, group)});
 }
 
 void record_watch::sends(const std::string& from, const std::string& to, const send_batch& batch) {

@@ -60,8 +60,7 @@ public:
   void around_recall(const std::string& message, const std::function<void()>& recall);
   /// Notes the offsets of all groups at the master of a broker name.
   void note_progress(const std::string& master);
-  /// Notes the offsets that all replicas of a broker name have, for groups in which no consumer
-  /// can still hold older messages.
+  /// Notes the offsets that all replicas of a broker name have.
   void note_replicated_offsets(const std::string& broker);
   /// A drain merges the copies of two brokers, so only this shows that a producer made both.
   void sends(const std::string& from, const std::string& to, const send_batch& batch);
@@ -75,6 +74,8 @@ public:
 private:
   void lose_set_aside(const std::string& process, const log_contents& before);
   void note_destroyed(const log_contents& before, const log_contents& after, allowance cause);
+  /// Whether it is the first master of a promoted site. Notes its records then.
+  bool takes_over_site(const std::string& master);
   void look_at(const std::string& replica);
 
   simulation::simulated_cluster& cluster_;
@@ -86,6 +87,7 @@ private:
   std::map<std::string, log_contents> before_power_cut_; ///< by replica
   /// Recalled messages, by the broker name and the record of the recall.
   std::map<std::pair<std::string, record_key>, std::string> recalls_;
+  std::map<std::string, bool> is_led_by_standby_; ///< by broker name
   std::set<std::string> fixed_masters_;
   std::set<std::string> elected_; ///< broker names, by the present controllers
   std::map<std::string, caf::actor_clock::time_point> started_;

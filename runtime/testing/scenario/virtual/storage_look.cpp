@@ -32,19 +32,20 @@ std::set<std::string> groups_in(const story& of) {
   return groups;
 }
 
-bool may_hold_old_messages(simulation::simulated_cluster& cluster, const story& of,
-                           const std::string& group) {
+std::vector<std::string> holders_of_old_messages(simulation::simulated_cluster& cluster,
+                                                 const story& of, const std::string& group) {
   int consumers = 0;
-  bool runs = false, pops = has_step(of, {deed::switch_mode});
+  std::vector<std::string> running;
+  bool pops = has_step(of, {deed::switch_mode});
   for (const auto& client : of.clients)
     if (const auto* member = std::get_if<member_role>(&client.does);
         member && member->group == group) {
-      if (member->broadcasting) return true;
       ++consumers;
-      runs |= cluster.runs(client.name);
+      if (cluster.runs(client.name)) running.push_back(client.name);
       pops |= member->pops.count() > 0 || uses_grpc(client);
     }
-  return runs && (consumers > 1 || pops);
+  if (consumers == 1 && !pops) running.clear();
+  return running;
 }
 
 std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_cluster& cluster,

@@ -19,10 +19,10 @@ void read_compacted(simulation::simulated_cluster& cluster, const story& of,
 
 std::set<std::string> groups_in(const story& of);
 
-/// Whether a running consumer may have messages that are behind its group's committed offset,
-/// because another one has taken over its queue or its pop.
-bool may_hold_old_messages(simulation::simulated_cluster& cluster, const story& of,
-                           const std::string& group);
+/// The running consumers that may have messages behind their group's committed offset,
+/// because another one has taken over their queue or their pop.
+std::vector<std::string> holders_of_old_messages(simulation::simulated_cluster& cluster,
+                                                 const story& of, const std::string& group);
 
 /// The committed offsets that all replicas of a broker name have; none unless all answer at once.
 std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_cluster& cluster,

@@ -20,7 +20,7 @@ caf::error virtual_performance::create_lanes() {
 }
 
 /// gRPC consumers begin at the last offset of a queue whose first message has left the disk. So
-/// their groups get offsets beforehand, also for the queues that the scenario adds.
+/// their groups are reset to the first offsets of the queues that exist at the beginning.
 caf::error virtual_performance::set_first_offsets() {
   if (!has_tier(story_) && !has_step(story_, {deed::skip})) return {};
   bool has_committed = false;
@@ -28,9 +28,7 @@ caf::error virtual_performance::set_first_offsets() {
     const auto* member = std::get_if<member_role>(&client.does);
     if (member == nullptr || !uses_grpc(client) || !member->lane_of.empty()) continue;
     const auto topic = std::ranges::find(story_.topics, member->topic, &topic_role::name);
-    auto count = topic == story_.topics.end() ? 0 : topic->queues;
-    for (const auto& one : story_.steps)
-      if (one.topic == member->topic) count = std::max(count, one.queues);
+    const auto count = topic == story_.topics.end() ? 0 : topic->queues;
     commit_offsets first{{member->group}, {}, {}};
     for (std::int32_t id = 0; id < count; ++id)
       first.positions.push_back({{{member->topic}, {id}}, {0}});

@@ -85,9 +85,10 @@ TEST_CASE("allowances: a timer survives whatever its message would survive") {
   }
 }
 
-TEST_CASE("allowances: a timer is early by less than a broker's clock was moved before") {
+TEST_CASE("allowances: a timer is early by less than its master's clock gained meanwhile") {
   const auto with_jump = [](int at, const std::string& who, std::chrono::milliseconds by) {
     told_run told;
+    told.of.brokers.push_back({"slave", {}, "broker-a"});
     told.sender().delay = 5s;
     told.acknowledged(0, 0, 0);
     told.consumed(3'000, 0, 0);
@@ -98,6 +99,9 @@ TEST_CASE("allowances: a timer is early by less than a broker's clock was moved 
   CHECK(with_jump(1'000, "broker-a", 2s) == "early-timer=1");
   CHECK(with_jump(1'000, "broker-a", 1s) == "violated");
   CHECK(with_jump(4'000, "broker-a", 2s) == "violated");
+  CHECK(with_jump(1'000, "broker-a", -2s) == "violated");
+  CHECK(with_jump(-1'000, "broker-a", 2s) == "violated"); // before the send
+  CHECK(with_jump(1'000, "slave", 2s) == "violated");
   CHECK(with_jump(1'000, "billing-1", 2s) == "violated");
 }
 

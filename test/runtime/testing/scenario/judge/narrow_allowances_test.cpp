@@ -219,6 +219,50 @@ TEST_CASE("sites: a move excuses nothing before it, or long after it") {
     }
 }
 
+TEST_CASE("sites: a forced move excuses only what the learner lacked, and only with its resend") {
+  for (const bool is_simulated : {true, false}) {
+    checked_run told;
+    told.run.end.has_read_disks = is_simulated;
+    told.of.brokers = {{"broker-a", {"brokerRole=SYNC_MASTER"}},
+                       {"standby", {"asyncLearner=true"}, "broker-a"}};
+    told.acknowledged(49'900, 0, 0);
+    told.does(50'000, deed::force_site, {"standby"});
+    CHECK_FALSE(told.keeps("acknowledged is lost"));
+    told.audit(60'000, kind::resent_truncated);
+    CHECK(told.keeps("acknowledged is lost"));
+    told.audit(50'500, kind::taken_over);
+    CHECK_FALSE(told.keeps("acknowledged is lost"));
+  }
+}
+
+TEST_CASE("offsets: a replicated commit binds each consumer that takes the queue afterwards") {
+  for (const auto taken_at : {5'000, 7'000}) {
+    checked_run told;
+    told.goes_well(100, 0);
+    told.of.controllers = 3;
+    told.audit(6'000, kind::replicated, "billing", 1).holders = {"billing-1"};
+    told.add(taken_at, happening::took_queue, "billing-1", {}, told.place(-1));
+    told.consumed(9'000, 0, 0);
+    CHECK(told.keeps("do not go back") == (taken_at < 6'000));
+  }
+}
+
+TEST_CASE("repeats: a slow listener excuses only its own work, when its queue moves") {
+  const auto is_excused = [](const char* first, bool moves) {
+    checked_run told;
+    told.of.clients.push_back({"billing-2", {}, member_role{"billing", "orders"}});
+    told.member().takes = 30s;
+    told.acknowledged(100, 0, 0);
+    told.consumed(100, 0, 0, first);
+    if (moves) told.add(21'000, happening::took_queue, "billing-2", {}, told.place(-1));
+    told.consumed(21'000, 0, 0, "billing-2");
+    return told.keeps("comes twice");
+  };
+  CHECK(is_excused("billing-1", true));
+  CHECK_FALSE(is_excused("billing-1", false));
+  CHECK_FALSE(is_excused("billing-2", true));
+}
+
 TEST_CASE("real runs: a failover may lose only what the new master had no time to copy") {
   for (const bool has_standby_site : {false, true})
     for (const auto sent_at : {1'000, 21'000, 100'000}) {
@@ -237,6 +281,7 @@ TEST_CASE("real runs: a failover may lose only what the new master had no time t
       told.add(23'000, happening::leads, "other").place.broker = "broker-a";
       told.does(24'000, deed::heal, {});
       told.acknowledged(sent_at, 0, 0);
+      if (has_standby_site) told.audit(150'000, kind::resent_truncated);
       CHECK(told.check("acknowledged is lost").lost == std::vector{told.shop(0)});
       CHECK(told.keeps("acknowledged is lost") == (sent_at == 21'000));
       CHECK_FALSE(told.keeps("shop loses"));
