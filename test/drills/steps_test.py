@@ -3,6 +3,9 @@
 import pytest
 from drill import SHOP, failures, init_cluster, play, write
 
+TIERED = {"brokerRole": "SYNC_MASTER", "minInSyncReplicas": 2, "tieredStoreFilePath": "bucket", "tieredStoreUploadInterval": 1000,
+          "mappedFileSizeCommitLog": 65536, "fileReservedTime": 0, "cleanResourceInterval": 200,
+          "deleteWhen": ";".join(f"{hour:02}" for hour in range(24))}
 CASES = {
     "sites": (["--standby-hosts", "127.0.2.1,127.0.2.2,127.0.2.3"], {"lasts": "24s", "steps": [
         {"at": "2s", "promoteSite": "standby-site"},
@@ -22,6 +25,22 @@ CASES = {
         {"at": "5s", "restore": "broker-a-3"},
         {"at": "9s", "kill": "broker-a-3"},
         {"at": "9s", "emptyFile": "broker-a-3", "file": "config/topics.json"}]}),
+    "tier": ([], {"brokers": {"broker-a": TIERED, "broker-a-2": {"slaveOf": "broker-a"}, "broker-a-3": {"slaveOf": "broker-a"}},
+                  "controllers": 1, "lasts": "16s",
+                  "clients": SHOP | {"shop": {"sends": "orders", "every": "50ms", "size": 2000}}, "steps": [
+        {"at": "6s", "corruptObject": "broker-a", "object": "index"},
+        {"at": "7s", "loseObject": "broker-a", "object": "data"},
+        {"at": "8s", "misplaceTier": "broker-a-3", "location": "foreign"},
+        {"at": "8s", "stop": "broker-a-3", "for": "1s"},
+        {"at": "11s", "runCopy": "broker-a"},
+        {"at": "12s", "mistypeRetention": "orders", "by": "5s"}]}),
+    "topics": ([], {"strict": True, "topics": {"orders": {"static": True}, "prices": {"compacted": True, "queues": 1}},
+                    "clients": SHOP | {"pricing": {"sends": "prices", "every": "50ms", "keys": 5}},
+                    "steps": [{"at": "3s", "kill": "master of broker-a", "for": "2s"}]}),
+    "election": ([], {"lasts": "16s", "clients": SHOP | {"shop": {"sends": "orders", "messages": 50}}, "steps": [
+        {"at": "3s", "kill": ["broker-a", "broker-a-2", "broker-a-3"]},
+        {"at": "4s", "start": "broker-a-3"},
+        {"at": "10s", "forceMaster": "broker-a"}]}),
     "groups": ([], {"clients": SHOP | {"canary-1": {"consumes": "orders", "group": "canary", "laneOf": "billing"},
                                        "audit-1": {"consumes": "orders", "group": "audit"}}, "steps": [
         {"at": "1s", "setLane": "canary", "percent": 50, "for": "4s"},

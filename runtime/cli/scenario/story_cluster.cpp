@@ -80,7 +80,7 @@ std::vector<created_topic> create_topics(const scenario::story& of,
   for (const auto& topic : of.topics) {
     results.push_back({topic.name, topic.queues, ""});
     for (const auto& broker : topic.brokers.empty() ? std::vector<std::string>{""} : topic.brokers)
-      if (auto problem = ensure_topic(through, topic, broker); !problem.empty())
+      if (auto problem = ensure_topic(through, of, topic, broker); !problem.empty())
         results.back().problem = std::move(problem);
   }
   return results;

@@ -32,6 +32,7 @@ caf::expected<disk_log> log_on(store_directory& disk) {
     std::from_chars(one.name.data(), one.name.data() + one.name.size(), position);
     auto file = disk.open(std::string{folder} + "/" + one.name);
     if (!file) return file.error();
+    if ((*file)->size() == 0) continue; // the next segment, which is created in advance
     if (auto mapped = (*file)->map(); !mapped) return mapped.error();
     result.files.emplace(position, std::move(*file));
   }

@@ -52,6 +52,11 @@ void cluster_files::change(const step& what, const std::string& broker) {
   write_node(broker);
 }
 
+void cluster_files::move_tier(const std::string& replica, const std::string& path) {
+  moved_tiers_[replica] = path;
+  write_node(replica);
+}
+
 /// The nodes of a site share one certificate, because they share their address.
 void cluster_files::write_keys() {
   const auto folder = security_folder();
@@ -115,6 +120,7 @@ void cluster_files::write_node(const std::string& node) const {
     auto& broker = values->broker;
     auto& tier = broker.store.tiered_store_file_path;
     if (!tier.empty() && !where_.tier.empty()) tier = where_.tier;
+    if (moved_tiers_.contains(node)) tier = moved_tiers_.at(node);
     if (scenario_.has_users) broker.init_authentication_user = admin;
     if (!nodes_.uses_controllers(node)) site.controllers.clear();
     wiring.replica = {.broker = broker.broker_name,

@@ -37,7 +37,10 @@ public:
 
   /// Applies a step `configure` or `joinControllers` to the file of one of its brokers.
   void change(const step& what, const std::string& broker);
+  /// Gives one replica another tier, or none if `path` is empty.
+  void move_tier(const std::string& replica, const std::string& path);
 
+  const std::string& tier() const { return where_.tier; }
   const node_settings& nodes() const { return nodes_; }
   const node_ports& ports_of(const std::string& node) const { return where_.ports.at(node); }
   std::string file_of(const std::string& node) const {
@@ -67,6 +70,7 @@ private:
   local_placement where_;
   node_settings nodes_;
   std::string password_;
+  std::map<std::string, std::string> moved_tiers_; ///< by replica
 };
 
 } // namespace cafmq::scenario

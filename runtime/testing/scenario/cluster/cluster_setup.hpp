@@ -9,6 +9,11 @@ namespace cafmq::scenario {
 
 /// Creates a topic of a scenario on a running broker name, or on all if that is empty. It can be
 /// repeated. Returns why the topic is not there as described; empty: it is.
-std::string ensure_topic(const client& through, const topic_role& topic, const std::string& broker);
+std::string ensure_topic(const client& through, const story& of, const topic_role& topic,
+                         const std::string& broker);
+
+/// The attribute of a static topic on one broker name, as `mqadmin updateStaticTopic` sets it.
+std::string static_mapping_of(const story& of, const topic_role& topic, std::int32_t queues,
+                              const std::string& broker);
 
 } // namespace cafmq::scenario

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/errors.hpp"
+#include "runtime/system/actor_system.hpp"
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 #include "runtime/testing/scenario/real/event_line.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
@@ -111,6 +112,11 @@ caf::error performance::act(const step& what) {
     for (const auto& name : what.who)
       reconfigure(what, name);
     events_.push_back(step_done(what, index));
+  } else if (has_trait(what.what, step_trait::needs_tier) && object == step_object::brokers) {
+    for (const auto& name : what.who) {
+      const auto problem = tier_.apply(what, name, system_random());
+      events_.push_back(step_done(what, index, problem ? sentence(problem) : ""));
+    }
   } else {
     operator_->run(what, index);
   }
@@ -149,6 +155,12 @@ caf::error performance::heal() {
     processes_.thaw(name);
     start(name);
   };
+  for (const auto& name : tier_.correct()) {
+    processes_.thaw(name);
+    processes_.stop(name);
+    cluster_.await([&] { return processes_.is_stopping(name) ? "it is stopping" : ""; },
+                   start_limit);
+  }
   for (const auto& name : nodes_of(story_))
     revive(name);
   for (const auto& client : story_.clients)
@@ -162,7 +174,7 @@ caf::error performance::heal() {
         processes_.thaw(client.name);
       processes_.finish(client.name);
     }
-  operator_->resume_groups();
+  operator_->undo_lasting_steps();
   applications_.heal();
   return {};
 }
@@ -178,8 +190,23 @@ last_look performance::settle(std::chrono::milliseconds limit) {
   applications_.finish(2 * limit); // official clients need several route polls and rebalances
   if (problem.empty()) problem = await(&performance::unquiet, limit);
   auto seen = look_->all(groups(), active_name_servers());
+  // Only a read finds a damaged index. That read fails, and the master writes the index again.
+  if (!seen.problem.empty() && has_step(story_, {deed::lose_object, deed::corrupt_object}))
+    cluster_.await([&] { return (seen = look_->all(groups(), active_name_servers())).problem; },
+                   limit);
   for (auto& one : seen.messages)
     if (!is_sent_in(story_, one.message)) one.message.clear();
+  seen.tier_problems = tier_.take_changed_locations();
+  if (std::ranges::any_of(story_.topics, &topic_role::is_compacted))
+    for (const auto& broker : broker_names(story_))
+      std::ranges::copy_if(
+        seen.messages,
+        std::back_inserter(
+          seen.compacted.emplace_back(compacted_replica{master_of(broker)}).messages),
+        [&](const stored_message& one) {
+          return one.place.broker == broker && !one.message.empty()
+                 && is_compacted(story_, one.place.topic);
+        });
   seen.copies = cluster_.compare_logs();
   seen.audit = operator_->take_audit();
   for (auto& one : seen.audit)
@@ -260,10 +287,11 @@ std::string performance::make_topics() {
   std::erase_if(running, [&](const std::string& broker) { return master_of(broker).empty(); });
   for (const auto& topic : story_.topics) {
     auto places = topic.brokers;
+    if (places.empty() && topic.is_compacted) places = running;
     if (places.empty() && !running.empty()) places = {""}; // all
     for (const auto& broker : places)
       if (broker.empty() || std::ranges::count(running, broker) > 0) // else it comes later
-        if (const auto problem = ensure_topic(cluster_.operator_client(), topic, broker);
+        if (const auto problem = ensure_topic(cluster_.operator_client(), story_, topic, broker);
             !problem.empty())
           return "topic " + topic.name + ": " + problem;
   }

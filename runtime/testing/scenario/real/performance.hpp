@@ -11,6 +11,7 @@
 #include "runtime/testing/scenario/real/live_cluster.hpp"
 #include "runtime/testing/scenario/real/real_operator.hpp"
 #include "runtime/testing/scenario/real/real_stores.hpp"
+#include "runtime/testing/scenario/real/real_tier.hpp"
 
 namespace cafmq::scenario {
 
@@ -71,6 +72,7 @@ private:
   real_cluster cluster_;
   process_table& processes_ = cluster_.processes();
   real_stores stores_{cluster_};
+  real_tier tier_{cluster_};
   applications applications_{story_, cluster_};
   std::optional<live_cluster> look_;
   std::optional<real_operator> operator_;

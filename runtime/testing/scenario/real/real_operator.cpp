@@ -128,16 +128,21 @@ std::string real_operator::create_groups() {
 
 void real_operator::add_late(const topic_role& topic, const std::string& broker) {
   post([=, this] {
-    if (const auto problem = repeat([&] { return ensure_topic(client_, topic, broker); });
+    if (const auto problem =
+          repeat([&] { return ensure_topic(client_, scenario_, topic, broker); });
         !problem.empty())
       tell(
         {.what = happening::said, .who = broker, .text = "topic " + topic.name + ": " + problem});
   });
 }
 
-void real_operator::resume_groups() {
+void real_operator::undo_lasting_steps() {
   for (const auto& one : scenario_.steps)
-    if (one.what == deed::pause)
+    if (one.what == deed::mistype_retention)
+      post([=, this] {
+        repeat([&] { return change_topic({.what = deed::retain, .topic = one.topic}); });
+      });
+    else if (one.what == deed::pause)
       for (const auto& group : one.who)
         post([=, this] { repeat([&] { return change_group({.what = deed::resume}, group); }); });
 }
@@ -190,12 +195,12 @@ std::string real_operator::change(const step& what, int index) {
 std::string real_operator::change_topic(const step& what) {
   const topic_name topic{what.topic};
   if (what.what == deed::delete_topic) return admin_.delete_topic(topic).message();
-  if (what.what == deed::retain)
+  if (what.what == deed::retain || what.what == deed::mistype_retention)
     return admin_
       .update_topic(topic, {.retention = std::chrono::ceil<std::chrono::seconds>(what.by)})
       .message();
   if (what.what == deed::create_topic)
-    return ensure_topic(client_,
+    return ensure_topic(client_, scenario_,
                         {what.topic, what.queues, {}, type_of_topic(scenario_, what.topic)}, "");
   // Queues that go are read until they are empty.
   return repeat([&] {

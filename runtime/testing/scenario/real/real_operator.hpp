@@ -24,8 +24,8 @@ public:
   void run(const step& what, int index);
   /// The topic is to be on this broker, as soon as that can be reached.
   void add_late(const topic_role& topic, const std::string& broker);
-  /// Resumes the groups that steps have paused.
-  void resume_groups();
+  /// Resumes the groups that steps have paused, and corrects mistyped retentions.
+  void undo_lasting_steps();
 
   // These run in the calling thread.
 

@@ -35,9 +35,6 @@ caf::error check(const story& of) {
                         + R"(, or start the real client with "run")");
   if (has_remoting_clients(of) && !of.has_route_push)
     return no_such_deed(R"("routePush": false)" + end);
-  if (std::ranges::any_of(of.topics, &topic_role::is_static)) return no_such_deed("static" + end);
-  if (std::ranges::any_of(of.topics, &topic_role::is_compacted))
-    return no_such_deed("compacted" + end);
   return {};
 }
 

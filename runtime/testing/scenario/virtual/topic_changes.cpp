@@ -7,8 +7,8 @@
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
-#include "messages/remoting/static_topics.hpp"
 #include "runtime/admin/unread_queues.hpp"
+#include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 
 namespace cafmq::scenario {
 
@@ -52,13 +52,7 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
   if (is_compacted(story_, topic)) config.attributes[cleanup_policy_attribute] = compaction_policy;
   if (const auto role = std::ranges::find(story_.topics, topic, &topic_role::name);
       role != story_.topics.end() && role->is_static) {
-    const auto brokers = role->brokers.empty() ? broker_names(story_) : role->brokers;
-    remoting::static_mapping mapping{broker, "__global__", 1, queues * std::ssize(brokers)};
-    for (std::int64_t id = 0; id < queues; ++id)
-      mapping.logical.push_back(queues * (std::ranges::find(brokers, broker) - brokers.begin())
-                                + id);
-    config.attributes[static_mapping_attribute] =
-      remoting::attributes_of(mapping).at(static_mapping_attribute).value_or("");
+    config.attributes[static_mapping_attribute] = static_mapping_of(story_, *role, queues, broker);
     how = reach::broker;
   }
   if (how == reach::cluster) config.attributes[whole_cluster_attribute] = "true";

@@ -180,7 +180,7 @@ private:
   struct tier_mistakes;
   tier_mistakes& mistakes();
   caf::error make_tier_mistake(const step& what);
-  caf::error run_copy(const std::string& broker);
+  caf::error run_copy(const std::string& broker, const std::string& name);
   void correct_tier_mistakes();
   void correct_retentions();
   bool read_corrupt_indexes();

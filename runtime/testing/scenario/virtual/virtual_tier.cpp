@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/broker/store/tier/tier_location.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
+#include "runtime/testing/scenario/tier_steps.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
@@ -13,61 +13,11 @@ namespace cafmq::scenario {
 namespace {
 
 using namespace std::chrono_literals;
-using bucket_objects = simulation::simulated_bucket::object_map;
-
-/// Marks the catalogs of copies.
-constexpr wall_time_ms copy_restored_at = 1;
-
 bucket_objects objects_below(const bucket_objects& all, const std::string& folder) {
   bucket_objects found;
   for (const auto& [key, contents] : all)
     if (key.starts_with(folder)) found.emplace(key.substr(folder.size()), contents);
   return found;
-}
-
-bool is_same_object(const bucket_objects::value_type& x, const bucket_objects::value_type& y) {
-  return x.first == y.first && x.second.view() == y.second.view();
-}
-
-/// The intact ones, the newest first.
-object_listing listing_of(const bucket_objects& tier) {
-  object_listing listed;
-  for (const auto& [name, contents] : tier)
-    listed.push_back({name, std::ssize(contents)});
-  return listed;
-}
-
-std::vector<tier_catalog> catalogs_among(const bucket_objects& tier, std::size_t per_lineage) {
-  std::vector<tier_catalog> found;
-  for (const auto& one : newest_catalogs(listing_of(tier), per_lineage))
-    if (auto saved = decode_catalog(one.name, tier.at(one.name).view()))
-      found.push_back(std::move(saved->catalog));
-  return found;
-}
-
-/// What a replica finds at a wrong location. `stale` lacks the last upload.
-bucket_objects wrong_tier(const std::string& kind, bucket_objects tier, tier_catalog catalog) {
-  if (kind == "foreign") {
-    catalog.lineages = {"0123456789ab"};
-    catalog.log_id = "another log";
-    return {{name_of(catalog), encode_catalog({name_of(catalog), catalog})}};
-  }
-  if (kind != "stale" || catalog.ranges.empty()) return {};
-  const auto last = sequence_of_object(catalog.ranges.back().name);
-  std::erase_if(tier, [&](const auto& one) {
-    const auto name = parse_catalog_name(one.first);
-    return (name ? name->sequence : sequence_of_object(one.first)) >= last;
-  });
-  return tier;
-}
-
-std::vector<std::string> objects_of_kind(const std::string& kind, const tier_catalog& catalog) {
-  if (kind == "catalog") return {name_of(catalog)};
-  std::vector<std::string> names;
-  for (const auto& range : catalog.ranges)
-    for (const auto& [name, bytes] : objects_of(range))
-      if ((name == range.index_name()) == (kind == "index")) names.push_back(name);
-  return names;
 }
 
 /// What differs from a tier whose deletions are all done.
@@ -103,58 +53,38 @@ std::string tier_folder(const story& of, const std::string& broker) {
 
 } // namespace
 
-struct virtual_performance::tier_mistakes {
-  std::map<std::string, bucket_objects> wrong_folders; ///< as they must stay
-  std::map<std::string, std::string> misplaced;        ///< broker process, and its folder
-  bucket_objects originals;                            ///< of data objects, by key
-  std::vector<std::string> copies;
+struct virtual_performance::tier_mistakes final : tier_steps {
+  explicit tier_mistakes(virtual_performance& of) : run(of) {}
+
+  std::string folder_of(const std::string& replica,
+                        const std::optional<std::string>& location) override {
+    return location ? *location + "/" + broker_name_of(run.story_, replica) + "/"
+                    : tier_folder(run.story_, replica);
+  }
+  bucket_objects read(const std::string& folder) override { return objects_below(bucket, folder); }
+  void put(const std::string& key, const byte_block& contents) override { bucket[key] = contents; }
+  void erase(const std::string& key) override { bucket.erase(key); }
+  void set_location(const std::string& replica,
+                    const std::optional<std::string>& location) override {
+    run.cluster_.set_tier_location(replica, location);
+  }
+  caf::error start_copy(const std::string& replica, const std::string& name) override {
+    return run.run_copy(replica, name);
+  }
+
+  virtual_performance& run;
+  bucket_objects& bucket = *run.cluster_.bucket.objects;
   std::set<std::string> topics;          ///< whose retention was mistyped
   std::set<std::string> corrupt_indexes; ///< broker names
 };
 
 virtual_performance::tier_mistakes& virtual_performance::mistakes() {
-  if (!tier_mistakes_) tier_mistakes_ = std::make_shared<tier_mistakes>();
+  if (!tier_mistakes_) tier_mistakes_ = std::make_shared<tier_mistakes>(*this);
   return *tier_mistakes_;
 }
 
 caf::error virtual_performance::make_tier_mistake(const step& what) {
-  auto& bucket = *cluster_.bucket.objects;
   auto& made = mistakes();
-  const auto make = [&](const std::string& broker) -> caf::error {
-    if (what.file == "own") {
-      cluster_.set_tier_location(broker, std::nullopt);
-      return {};
-    }
-    const auto folder = tier_folder(story_, broker);
-    const auto tier = objects_below(bucket, folder);
-    auto catalogs = catalogs_among(tier, 2);
-    std::erase_if(catalogs, [](const auto& one) { return one.restored_at == copy_restored_at; });
-    // Before that, every location is as good as another.
-    if (catalogs.empty() || catalogs.front().established == 0)
-      return make_error(errc::invalid_parameter, "the log has no tier yet");
-    if (what.what == deed::run_copy) return run_copy(broker);
-    if (what.what == deed::misplace_tier) {
-      const auto location = what.file + "-" + std::to_string(made.wrong_folders.size());
-      const auto wrong = location + "/" + broker_name_of(story_, broker) + "/";
-      made.misplaced[broker] = wrong;
-      made.wrong_folders[wrong] = wrong_tier(what.file, tier, catalogs.front());
-      for (const auto& [name, contents] : made.wrong_folders[wrong])
-        bucket[wrong + name] = contents;
-      cluster_.set_tier_location(broker, what.file == "none" ? "" : location);
-      return {};
-    }
-    auto names = objects_of_kind(what.file, catalogs.front());
-    std::erase_if(names, [&](const auto& name) { return !tier.contains(name); });
-    if (names.empty()) return make_error(errc::invalid_parameter, "there is none");
-    const auto key = folder + names[random_() % names.size()];
-    if (what.file == "index") made.corrupt_indexes.insert(broker_name_of(story_, broker));
-    if (what.file == "data") made.originals.try_emplace(key, bucket.at(key));
-    byte_block::bytes bytes(bucket.at(key).data(), bucket.at(key).data() + bucket.at(key).size());
-    bytes[random_() % bytes.size()] ^= 1U;
-    bucket[key] = byte_block{std::move(bytes)};
-    if (what.what == deed::lose_object) bucket.erase(key);
-    return {};
-  };
   const auto report = [&](const std::string& who, const caf::error& problem) {
     const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
     tell({{}, happening::step_done, who, {}, {}, to_text(what) + but});
@@ -163,24 +93,19 @@ caf::error virtual_performance::make_tier_mistake(const step& what) {
     made.topics.insert(what.topic);
     report({}, retain(what));
   }
-  for (const auto& broker : what.who)
-    report(broker, make(broker));
+  for (const auto& broker : what.who) {
+    const auto problem = made.apply(what, broker, random_);
+    if (!problem && what.file == "index")
+      made.corrupt_indexes.insert(broker_name_of(story_, broker));
+    report(broker, problem);
+  }
   return {};
 }
 
-/// It has all that a backup could carry to make it delete, and keeps nothing itself.
-caf::error virtual_performance::run_copy(const std::string& broker) {
+caf::error virtual_performance::run_copy(const std::string& broker, const std::string& name) {
   const auto original = config_of(*std::ranges::find(story_.brokers, broker, &broker_role::name));
   if (!original) return original.error();
-  auto config = standalone_settings().broker;
-  config.broker_name = original->broker_name;
-  config.store = original->store;
-  config.store.restored_at_ms = copy_restored_at;
-  config.store.tiered_store_file_reserved_time = {};
-  config.store.tiered_store_delete_delay = 1s;
-  config.store.tiered_store_delete_inherited = true;
-  const auto name = "copy-" + std::to_string(mistakes().copies.size() + 1);
-  mistakes().copies.push_back(name);
+  const auto config = config_of_copy(*original);
   cluster_.add_isolated_broker(name, config);
   cluster_.disk(name).serial_number = name;
   for (const auto& [path, contents] : cluster_.disk(broker).copy_files())
@@ -192,15 +117,10 @@ caf::error virtual_performance::run_copy(const std::string& broker) {
   return {};
 }
 
-/// Indexes and catalogs stay lost, because the cluster can write them again.
 void virtual_performance::correct_tier_mistakes() {
   if (!tier_mistakes_) return;
-  for (auto& [key, contents] : std::exchange(mistakes().originals, {}))
-    (*cluster_.bucket.objects)[key] = std::move(contents);
-  for (const auto& [broker, folder] : std::exchange(mistakes().misplaced, {})) {
-    cluster_.set_tier_location(broker, std::nullopt);
-    static_cast<void>(
-      await([&, &name = broker] { return unfinished_copies(broker_name_of(story_, name)); }));
+  for (const auto& broker : mistakes().correct()) {
+    static_cast<void>(await([&] { return unfinished_copies(broker_name_of(story_, broker)); }));
     static_cast<void>(act({.at = now(), .what = deed::stop, .who = {broker}}));
     if (cluster_.runs(broker)) stop(broker);
     static_cast<void>(start(broker));
@@ -242,7 +162,7 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
   const auto began = cluster_.system.now();
   const auto& bucket = *cluster_.bucket.objects;
   const auto folder = tier_folder(story_, broker);
-  for (const auto& copy : mistakes().copies)
+  for (const auto& copy : mistakes().copies())
     cluster_.kill(copy);
   std::string lineage;
   const auto grant = [&] {
@@ -285,9 +205,7 @@ void virtual_performance::look_at_tier(const std::string& broker, last_look& res
   const auto subject = "the tier of " + broker + " ";
   for (const auto& problem : problems)
     result.tier_problems.push_back(subject + problem);
-  for (const auto& [wrong, objects] : std::exchange(mistakes().wrong_folders, {}))
-    if (!std::ranges::equal(objects_below(bucket, wrong), objects, is_same_object))
-      result.tier_problems.push_back("a replica has changed the wrong location " + wrong);
+  std::ranges::move(mistakes().take_changed_locations(), std::back_inserter(result.tier_problems));
   result.tier_objects += std::ssize(objects_below(bucket, folder));
   events_.resize(events);
   begun_ += cluster_.system.now() - began;

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "runtime/testing/scenario/real/real_cluster.hpp"
+#include "runtime/testing/scenario/tier_steps.hpp"
+
+namespace cafmq::scenario {
+
+/// The steps on the folder that is a real run's tier. They throw std::runtime_error.
+class real_tier final : public tier_steps {
+public:
+  explicit real_tier(real_cluster& cluster) : cluster_(cluster) {}
+
+private:
+  std::string folder_of(const std::string& replica,
+                        const std::optional<std::string>& location) override;
+  bucket_objects read(const std::string& folder) override;
+  void put(const std::string& key, const byte_block& contents) override;
+  void erase(const std::string& key) override;
+  void set_location(const std::string& replica,
+                    const std::optional<std::string>& location) override;
+  caf::error start_copy(const std::string& replica, const std::string& name) override;
+  std::string path_of(const std::optional<std::string>& location) const;
+
+  real_cluster& cluster_;
+};
+
+} // namespace cafmq::scenario
