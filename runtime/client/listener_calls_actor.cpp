@@ -5,6 +5,7 @@
 
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "runtime/client/listener_job.hpp"
 #include "runtime/client/message_trace.hpp"
 
 namespace cafmq {
@@ -51,10 +52,7 @@ void listener_calls::fail(std::uint64_t number, const caf::error& why) {
 void listener_calls::expire() {
   if (options_.timeout.count() <= 0) return;
   while (!open_.empty() && open_.begin()->second.age >= options_.timeout) {
-    const auto& first = open_.begin()->second.first;
-    log::warn("listener-slow", "a listener timed out; ",
-              log::one_message{first.msg_id(), first.trace_id()}, " of topic ",
-              log::as{"topic", first.topic()}, " counts as failed");
+    report_listener_timeout(open_.begin()->second.first);
     complete(open_.begin()->first, consume_status::reconsume_later);
   }
   for (auto& [number, one] : open_)

@@ -7,7 +7,7 @@
 #include "actors/client/consumer/batch_sizing.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "actors/support/thread_name.hpp"
-#include "messages/batch_messages.hpp"
+#include "runtime/client/listener_job.hpp"
 
 namespace cafmq {
 
@@ -43,84 +43,60 @@ consume_outcome call(const listener_pool::listener& work,
 /// One listener's work on a shared batch, and what it has not told yet.
 class share {
 public:
-  share(shared_batch& batch, const listener_pool::listener& work,
-        std::vector<received_message>& scratch, std::atomic<std::int64_t>& pace, call_desk& mine)
-      : batch_(batch), reader_(batch.batch()), work_(work), scratch_(scratch), pace_(pace),
-        desk_(mine) {
-    done_.delivery = batch.batch().delivery;
+  share(shared_batch& batch, const listener_pool::listener& work, std::atomic<std::int64_t>& pace,
+        call_desk& mine)
+      : batch_(batch), reader_(batch.batch()), work_(work), pace_(pace), desk_(mine) {
     desk_.give_up = [this] { give_up(); };
   }
 
-  void consume(const batch_part& part) {
-    scratch_.clear();
-    auto whole = reader_.read(part.begin, part.end, [this](received_message message) {
-      scratch_.push_back(std::move(message));
-      return true;
-    });
-    if (!whole) report_damage(batch_.batch().queue);
-    bool has_begun = true;
-    if (!scratch_.empty()) {
-      part_ = part;
-      desk_.call.begin();
-      const auto outcome = call(work_, scratch_);
-      if (!desk_.call.end()) {
-        scratch_.clear();
+  void consume(std::int32_t calls_of) {
+    while (job_.claim(batch_, reader_, calls_of)) {
+      if (!run_job()) {
         began_ = work_clock::now();
-        return;
+        continue;
       }
-      has_begun = note(outcome);
+      collect();
+      if (done_.untried != no_offset)
+        tell();
+      else if (!batch_.batch().in_order && --calls_until_look_ <= 0)
+        look_at_the_clock();
     }
-    scratch_.clear(); // lets the block go
-    add(part);
-    if (!has_begun)
+    tell();
+  }
+
+private:
+  /// False: it was given up meanwhile.
+  bool run_job() {
+    const bool has_timeout = !batch_.batch().in_order;
+    for (auto messages = job_.next_call(); !messages.empty(); messages = job_.next_call()) {
+      if (has_timeout) desk_.call.begin();
+      const auto outcome = call(work_, messages);
+      if (has_timeout && !desk_.call.end()) return false;
+      job_.complete_call(outcome);
+    }
+    return true;
+  }
+
+  /// In another thread, while this one is in a call that does not end.
+  void give_up() {
+    report_listener_timeout(job_.next_call().front());
+    job_.complete_call(consume_status::reconsume_later);
+    collect();
+    tell();
+  }
+
+  void collect() {
+    while (!job_.add_to(done_))
       tell();
-    else if (--calls_until_look_ <= 0)
-      look_at_the_clock();
+    ++calls_since_;
   }
 
   void tell() {
     if (done_.parts.empty()) return;
     done_.elapsed = work_clock::now() - began_;
-    batch_.tell(std::exchange(done_, {done_.delivery, {}, {}, no_offset, {}}));
+    batch_.tell(std::exchange(done_, {}));
     began_ = work_clock::now();
     calls_since_ = 0;
-  }
-
-private:
-  /// In another thread, while this one is in a call that does not end.
-  void give_up() {
-    const auto& first = scratch_.front();
-    log::warn("listener-slow", "a listener timed out (consumeTimeout); ",
-              log::one_message{first.msg_id(), first.trace_id()}, " at offset ",
-              log::as{"offset", first.queue_offset()}, " of queue ",
-              log::as{"queue", first.queue_id()}, " of topic ",
-              log::as{"topic", first.queue_topic()}, " counts as failed");
-    note(consume_status::reconsume_later);
-    add(part_);
-    tell();
-  }
-
-  /// False when the listener did not begin.
-  bool note(const consume_outcome& outcome) {
-    if (outcome.status == consume_status::success) return true;
-    if (outcome.status == consume_status::not_begun) {
-      tell();
-      done_.untried = {scratch_.front().queue_offset()};
-      return false;
-    }
-    if (!done_.failed.empty() && done_.delay_level != outcome.delay_level) tell();
-    done_.delay_level = outcome.delay_level;
-    for (const auto& message : scratch_)
-      done_.failed.push_back({{message.queue_offset()}, part_.begin});
-    return true;
-  }
-
-  void add(const batch_part& part) {
-    ++calls_since_;
-    if (done_.parts.empty() || done_.parts.back().end != part.begin)
-      return done_.parts.push_back(part);
-    done_.parts.back().end = part.end;
-    done_.parts.back().count += part.count;
   }
 
   /// Reading the clock costs as much as a quick call, so it is read every tenth of the time that
@@ -139,65 +115,20 @@ private:
   shared_batch& batch_;
   batch_reader reader_;
   const listener_pool::listener& work_;
-  std::vector<received_message>& scratch_;
   std::atomic<std::int64_t>& pace_;
   call_desk& desk_;
-  batch_part part_{}; ///< of the call
+  listener_job job_;
   consumed_parts done_;
   work_clock::time_point began_ = work_clock::now();
   std::int64_t calls_since_ = 0;
   std::int64_t calls_until_look_ = 1;
 };
 
-void consume_in_order(shared_batch& shared, const listener_pool::listener& work,
-                      std::int32_t calls_of, std::vector<received_message>& scratch) {
-  const auto& batch = shared.batch();
-  auto all = shared.claim(batch.count);
-  if (all.empty()) return;
-  consumed_parts result{batch.delivery, {all}, {}, no_offset, {}};
-  auto began = work_clock::now();
-  scratch.clear();
-  auto finish_call = [&] {
-    if (scratch.empty()) return true;
-    if (batch.wanted.revoked()) {
-      result.untried = {scratch.front().queue_offset()};
-      return false;
-    }
-    const auto status = call(work, scratch).status;
-    const queue_offset first{scratch.front().queue_offset()};
-    if (status == consume_status::not_begun) result.untried = first;
-    if (status == consume_status::reconsume_later) result.failed.push_back({first});
-    scratch.clear();
-    return status == consume_status::success;
-  };
-  bool going = true;
-  bool whole = for_each_message(batch, [&](received_message message) {
-    scratch.push_back(std::move(message));
-    going = scratch.size() < static_cast<std::size_t>(calls_of) || finish_call();
-    return going;
-  });
-  if (!whole) report_damage(batch.queue);
-  if (going) finish_call();
-  scratch.clear(); // lets the block go
-  result.elapsed = work_clock::now() - began;
-  shared.tell(std::move(result));
-}
-
 } // namespace
 
-void report_damage(const message_queue& queue) {
-  log::error("messages-damaged", "a pull response for queue ", queue.id, " of topic ", queue.topic,
-             " on broker ", queue.broker, " contains a corrupt record, which is skipped");
-}
-
 void consume(shared_batch& batch, const listener_pool::listener& work, std::int32_t calls_of,
-             std::vector<received_message>& scratch, std::atomic<std::int64_t>& pace,
-             call_desk& mine) {
-  if (batch.batch().in_order) return consume_in_order(batch, work, calls_of, scratch);
-  share of{batch, work, scratch, pace, mine};
-  for (auto part = batch.claim(calls_of); !part.empty(); part = batch.claim(calls_of))
-    of.consume(part);
-  of.tell();
+             std::atomic<std::int64_t>& pace, call_desk& mine) {
+  share{batch, work, pace, mine}.consume(calls_of);
 }
 
 listener_pool::listener_pool(options wanted, listener work)
@@ -257,7 +188,6 @@ bool listener_pool::await_work(std::unique_lock<std::mutex>& lock) {
 void listener_pool::run(call_desk& mine) {
   name_this_thread("cafmq.listener");
   log::redirection lines{options_.log};
-  std::vector<received_message> scratch;
   std::unique_lock lock{mutex_};
   while (!stopped_) {
     auto batch = line_.front();
@@ -267,7 +197,7 @@ void listener_pool::run(call_desk& mine) {
     }
     if (line_.size() > 1 || batch->batch().count > options_.calls_of) call_for_help();
     lock.unlock();
-    consume(*batch, work_, options_.calls_of, scratch, pace_, mine);
+    consume(*batch, work_, options_.calls_of, pace_, mine);
     batch = nullptr; // lets the block go before the consumer pulls the next one
     lock.lock();
     if (std::exchange(mine.is_stuck, false)) --stuck_;

@@ -82,14 +82,10 @@ private:
   bool stopped_ = false;
 };
 
-/// Logs that a batch of this queue had a damaged record, which is passed over.
-void report_damage(const message_queue& queue);
-
 /// Works on a batch in calls of at most `calls_of` messages until nothing of it is left to claim,
 /// and tells it what was done: at its end, and whenever that took a while. In order it ends at the
 /// first failure, or when the batch is revoked. `pace`: learns the nanoseconds of a call.
 void consume(shared_batch& batch, const listener_pool::listener& work, std::int32_t calls_of,
-             std::vector<received_message>& scratch, std::atomic<std::int64_t>& pace,
-             call_desk& mine);
+             std::atomic<std::int64_t>& pace, call_desk& mine);
 
 } // namespace cafmq

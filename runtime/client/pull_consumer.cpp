@@ -7,7 +7,7 @@
 
 #include "messages/batch_messages.hpp"
 #include "runtime/client/consumer_link.hpp"
-#include "runtime/client/listener_pool.hpp"
+#include "runtime/client/listener_job.hpp"
 #include "runtime/client/message_trace.hpp"
 
 namespace cafmq {

@@ -1,6 +1,5 @@
 #include "runtime/client/push_dispatcher_actor.hpp"
 
-#include <algorithm>
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -11,9 +10,8 @@
 
 #include "actors/client/consumer/batch_sizing.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/batch_messages.hpp"
 #include "runtime/client/listener_calls_actor.hpp"
-#include "runtime/client/listener_pool.hpp"
+#include "runtime/client/listener_job.hpp"
 
 namespace cafmq::dispatching {
 
@@ -37,21 +35,14 @@ struct backlog {
   work_line batches;
 };
 
-/// Claimed messages: those of one call, or a whole batch whose calls must follow each other.
 struct job {
-  shared_batch_ptr batch;
-  batch_part part;
+  shared_batch_ptr batch{};
+  listener_job work{};
   std::chrono::steady_clock::time_point began{}; ///< in order only, where it sizes the batches
-  std::vector<received_message> messages{};
-  std::size_t next = 0;
 };
 using job_iterator = std::list<job>::iterator;
 
 using inbox = typed_handle<void(batch_arrived), void(report_outcomes), void(check_timeouts)>;
-
-bool is_success(const consumed_parts& result) {
-  return result.failed.empty() && result.untried == no_offset;
-}
 
 struct state {
   static inline const char* name = "push_dispatcher";
@@ -63,12 +54,13 @@ struct state {
   shared_batch_ptr current;           ///< the oldest batch with unclaimed messages
   std::optional<batch_reader> reader; ///< of `current`
   std::list<job> jobs;
+  std::list<job> spare; ///< ended jobs, whose memory is reused
   std::vector<std::pair<shared_batch_ptr, consumed_parts>> unreported;
   bool is_report_due = false;
 
   void dispatch() {
     while (calls->room() > 0 && find_batch())
-      if (const auto part = current->claim(call_size); !part.empty()) begin(part);
+      start_job();
     // While there is more to do, outcomes are collected: a report costs more than a call.
     if (!current) report();
     if (!unreported.empty() && !std::exchange(is_report_due, true))
@@ -83,70 +75,42 @@ struct state {
     return current != nullptr;
   }
 
-  void begin(const batch_part& part) {
-    const auto one = jobs.insert(jobs.end(), {current, part});
+  void start_job() {
+    if (spare.empty()) spare.emplace_back();
+    const auto one = spare.begin();
+    if (!one->work.claim(*current, *reader, call_size)) return;
+    jobs.splice(jobs.end(), spare, one);
+    one->batch = current;
     if (current->batch().in_order) one->began = self->clock().now();
-    one->messages.reserve(static_cast<std::size_t>(part.count));
-    const bool is_whole = reader->read(part.begin, part.end, [&](received_message message) {
-      one->messages.push_back(std::move(message));
-      return true;
-    });
-    if (!is_whole) report_damage(current->batch().queue);
     advance(one);
   }
 
-  std::span<const received_message> next_call(const job& of) const {
-    const auto rest = std::span{of.messages}.subspan(of.next);
-    return rest.first(std::min(rest.size(), static_cast<std::size_t>(call_size)));
-  }
-
   void advance(job_iterator one) {
-    const auto& batch = one->batch->batch();
-    if (next_call(*one).empty()) return finish(one, consume_status::success);
-    if (batch.in_order && batch.wanted.revoked()) return finish(one, consume_status::not_begun);
-    calls->call(next_call(*one), [this, one](const consume_outcome& outcome) {
-      if (outcome.status == consume_status::success) {
-        one->next += next_call(*one).size();
-        advance(one);
-      } else {
-        finish(one, outcome);
-      }
+    const auto messages = one->work.next_call();
+    if (messages.empty()) return finish(one);
+    calls->call(messages, [this, one](const consume_outcome& outcome) {
+      one->work.complete_call(outcome);
+      advance(one);
       dispatch();
     });
   }
 
-  void finish(job_iterator one, const consume_outcome& outcome) {
-    if (outcome.status != consume_status::success || !extend_last_report(*one))
-      unreported.emplace_back(one->batch, result_of(*one, outcome));
-    jobs.erase(one);
-  }
-
-  bool extend_last_report(const job& done) {
-    if (unreported.empty()) return false;
-    auto& [batch, result] = unreported.back();
-    auto& part = result.parts.back();
-    if (batch != done.batch || !is_success(result) || part.end != done.part.begin) return false;
-    part.end = done.part.end;
-    part.count += done.part.count;
-    return true;
-  }
-
-  consumed_parts result_of(const job& done, const consume_outcome& outcome) const {
-    const auto& batch = done.batch->batch();
-    consumed_parts result{batch.delivery, {done.part}, {}, no_offset, {}, outcome.delay_level};
-    if (batch.in_order) result.elapsed = self->clock().now() - done.began;
-    if (outcome.status == consume_status::not_begun)
-      result.untried = {next_call(done).front().queue_offset()};
-    else
-      for (const auto& message : next_call(done)) // none after a success
-        result.failed.push_back({{message.queue_offset()}, done.part.begin});
-    return result;
+  void finish(job_iterator one) {
+    while (unreported.empty() || !one->work.add_to(unreported.back().second))
+      unreported.emplace_back(one->batch, consumed_parts{});
+    if (one->batch->batch().in_order)
+      unreported.back().second.elapsed = self->clock().now() - one->began;
+    one->work.release();
+    one->batch = nullptr;
+    spare.splice(spare.begin(), jobs, one);
   }
 
   /// The consumer commits only what was reported, also of an unfinished batch in order.
   void abandon() {
-    while (!jobs.empty())
-      finish(jobs.begin(), consume_status::not_begun);
+    while (!jobs.empty()) {
+      jobs.front().work.complete_call(consume_status::not_begun);
+      finish(jobs.begin());
+    }
     report();
   }
 

@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "actors/client/consumer/stored_records.hpp"
+#include "runtime/client/listener_job.hpp"
 #include "runtime/client/listener_pool.hpp"
 
 namespace listener_pool_test {
@@ -63,11 +64,10 @@ struct calls {
 /// Works on a whole batch, and puts together what was told of it.
 consumed_parts run(const consume_batch& batch, const listener_pool::listener& work,
                    std::int32_t calls_of) {
-  std::vector<received_message> scratch;
   std::atomic<std::int64_t> pace{0};
   told log;
   call_desk mine;
-  consume(*log.share(batch), work, calls_of, scratch, pace, mine);
+  consume(*log.share(batch), work, calls_of, pace, mine);
   consumed_parts all{batch.delivery, {}, {}, no_offset, {}};
   for (const auto& one : log.results) {
     all.parts.insert(all.parts.end(), one.parts.begin(), one.parts.end());
@@ -115,7 +115,6 @@ TEST_CASE("O2 listener_pool: in order, nothing is tried after a failure") {
 }
 
 TEST_CASE("listener_pool: messages that are to wait differently are told of apart") {
-  std::vector<received_message> scratch;
   std::atomic<std::int64_t> pace{0};
   told log;
   const auto wait_by_offset = [](std::span<const received_message> messages) {
@@ -123,7 +122,7 @@ TEST_CASE("listener_pool: messages that are to wait differently are told of apar
     return consume_outcome{consume_status::reconsume_later, offset / 2};
   };
   call_desk mine;
-  consume(*log.share(batch_of(0, 3)), wait_by_offset, 1, scratch, pace, mine);
+  consume(*log.share(batch_of(0, 3)), wait_by_offset, 1, pace, mine);
   std::map<std::int64_t, std::int32_t> levels;
   for (const auto& one : log.results)
     for (const auto offset : offsets_of(one.failed))
@@ -175,6 +174,28 @@ TEST_CASE("C7 listener_pool: a call that takes too long has failed, and others t
   }
   CHECK(offsets_of(failed) == std::vector<queue_offset>{{1}});
   CHECK(told == 4); // each once, though the call has returned
+}
+
+TEST_CASE("listener_job: jobs share a report only in ascending order, and if they were tried") {
+  shared_batch batch{batch_of(0, 4)};
+  const batch_reader reader{batch.batch()};
+  std::vector<listener_job> jobs(5);
+  for (auto& one : jobs) {
+    REQUIRE(one.claim(batch, reader, 1));
+    const auto offset = one.next_call().front().queue_offset();
+    one.complete_call(offset == 3 ? consume_status::not_begun : consume_status::success);
+    CHECK(one.next_call().empty());
+  }
+  consumed_parts report;
+  CHECK(jobs[0].add_to(report));
+  CHECK(jobs[2].add_to(report));
+  CHECK_FALSE(jobs[1].add_to(report));
+  CHECK_FALSE(jobs[3].add_to(report));
+  CHECK(report.parts.size() == 2);
+  report = {};
+  CHECK(jobs[3].add_to(report));
+  CHECK_FALSE(jobs[4].add_to(report));
+  CHECK(report.untried == queue_offset{3});
 }
 
 TEST_CASE("listener_pool: an exception is a failure") {
