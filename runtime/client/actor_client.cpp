@@ -23,6 +23,9 @@ namespace cafmq {
 
 namespace {
 
+/// A producer limits its own close, which lasts while a slow broker takes its buffered sends.
+constexpr std::chrono::hours producer_close_limit{24};
+
 /// Passes what CafMQ logs in the threads of an application's actor system to its oldest client.
 class client_log_hook : public caf::thread_hook {
 public:
@@ -168,9 +171,12 @@ caf::expected<message_producer> actor_client::spawn_producer(const producer_conf
     if (const auto wrong = wrong_setting(config))
       return make_error(errc::invalid_parameter, "producer: " + *wrong);
     if (auto named = check_name(group_name{config.producer_group}); !named) return named.error();
-    auto actor = start_producer(*state_->core, config,
-                                send_tracer_of(state_->trace_of(config.producer_group)));
-    state_->producers.add(actor, config.send_msg_timeout + answer_grace);
+    auto actor =
+      start_producer(*state_->core, config,
+                     {.is_bounded = true,
+                      .waits_for_broker = true,
+                      .tracer = send_tracer_of(state_->trace_of(config.producer_group))});
+    state_->producers.add(actor, producer_close_limit);
     return actor;
   });
 }

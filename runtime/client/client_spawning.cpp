@@ -24,7 +24,7 @@ caf::error check_names(const std::string& group, const std::vector<subscription>
 } // namespace
 
 message_producer start_producer(client_core& core, const producer_config& config,
-                                send_tracer tracer, outbox_port sends,
+                                actor_send_options options, outbox_port sends,
                                 transaction_port transactions) {
   const visit here;
   producer_parts parts{.config = config,
@@ -39,9 +39,8 @@ message_producer start_producer(client_core& core, const producer_config& config
                        .tell = core.news().events(),
                        .home = &core.system().middleman().backend()};
   // Over remoting, all producers and consumers of a client share its id.
-  const bool is_native = core.config().protocol == client_protocol::native;
-  return spawn_producer(core.system(), std::move(parts), std::move(tracer),
-                        {is_native ? "" : core.id()});
+  if (core.config().protocol != client_protocol::native) options.reply_address = {core.id()};
+  return spawn_producer(core.system(), std::move(parts), std::move(options));
 }
 
 caf::expected<consumer_handle> start_consumer(client_core& core, consumer_parts parts) {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "actors/client/consumer/consumer_actor.hpp"
-#include "actors/client/producer/send_tracer.hpp"
+#include "actors/client/producer/actor_send_options.hpp"
 #include "messages/client_popping.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/client/simple_consumer.hpp"
@@ -15,7 +15,7 @@
 namespace cafmq {
 
 message_producer start_producer(client_core& core, const producer_config& config,
-                                send_tracer tracer, outbox_port sends = {},
+                                actor_send_options options, outbox_port sends = {},
                                 transaction_port transactions = {});
 
 /// `parts` has the configuration, id, subscriptions and listener. Errors: as `spawn_consumer`.

@@ -136,14 +136,15 @@ void message_encoder::classify(outgoing& send, const message& m, wall_time_ms no
 
 namespace {
 
-outgoing_run run_of(const message& first, std::int32_t count, std::vector<std::uint8_t> drafts) {
-  outgoing_run run{first.topic, std::move(drafts), {}};
+/// Makes the drafts of `run` its only send.
+void set_only_send(outgoing_run& run, const message& first, std::int32_t count) {
+  run.topic = first.topic;
+  run.sends.clear();
   auto& send = run.sends.emplace_back();
   send.count = count;
   send.bytes = static_cast<std::uint32_t>(run.drafts.size());
   send.wait_store = first.wait_store();
   send.choice = choice_of(first);
-  return run;
 }
 
 } // namespace
@@ -157,20 +158,32 @@ std::unique_ptr<queue_choice> choice_of(const message& m) {
 caf::expected<outgoing_run> message_encoder::encode(const message& m, wall_time_ms now) {
   auto prepared = prepare(m);
   if (!prepared) return prepared.error();
-  std::vector<std::uint8_t> drafts;
-  append(drafts, *prepared, now);
-  auto run = run_of(m, 1, std::move(drafts));
-  classify(run.sends.front(), m, now);
+  outgoing_run run;
+  encode_into(run, *prepared, now);
   return run;
 }
 
 caf::expected<outgoing_run> message_encoder::encode(std::span<const message> batch,
                                                     wall_time_ms now) {
   if (auto checked = check(batch); !checked) return checked.error();
-  std::vector<std::uint8_t> drafts;
+  outgoing_run run;
+  encode_into(run, batch, now);
+  return run;
+}
+
+void message_encoder::encode_into(outgoing_run& run, const prepared_message& m, wall_time_ms now) {
+  run.drafts.clear();
+  append(run.drafts, m, now);
+  set_only_send(run, *m.content, 1);
+  classify(run.sends.front(), *m.content, now);
+}
+
+void message_encoder::encode_into(outgoing_run& run, std::span<const message> batch,
+                                  wall_time_ms now) {
+  run.drafts.clear();
   for (const auto& m : batch)
-    append(drafts, {&m, {}, 0}, now);
-  return run_of(batch.front(), static_cast<std::int32_t>(batch.size()), std::move(drafts));
+    append(run.drafts, {&m, {}, 0}, now);
+  set_only_send(run, batch.front(), static_cast<std::int32_t>(batch.size()));
 }
 
 } // namespace cafmq

@@ -49,6 +49,9 @@ public:
   /// A send of one message, or of a batch, on its own.
   caf::expected<outgoing_run> encode(const message& m, wall_time_ms now);
   caf::expected<outgoing_run> encode(std::span<const message> batch, wall_time_ms now);
+  /// The same in the memory of `run`, whose content it replaces. Pre: a batch has passed `check`.
+  void encode_into(outgoing_run& run, const prepared_message& m, wall_time_ms now);
+  void encode_into(outgoing_run& run, std::span<const message> batch, wall_time_ms now);
 
 private:
   caf::expected<void> check_one(const message& m) const;

@@ -70,7 +70,7 @@ struct outgoing {
   send_mode mode = send_mode::sync;
   bool wait_store = true;
   bool half = false;       ///< of a transaction
-  bool holds_room = false; ///< of the outbox, until it has ended
+  bool holds_room = false; ///< in the buffer, until it has ended
   bool alone = false;      ///< in its request, for example because it has a priority
   bool in_doubt = false;   ///< an attempt got no answer: it may be stored
   bool gone = false;       ///< has ended, or goes another way, while its records are under way

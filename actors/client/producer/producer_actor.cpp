@@ -15,7 +15,7 @@ using namespace producing;
 
 inbox::behavior_type producer_actor(producer_pointer self,
                                     const std::shared_ptr<producer_parts>& parts,
-                                    const send_tracer& tracer, const client_id& reply_address) {
+                                    const actor_send_options& options) {
   make_safe(self);
   if (!parts->client || !parts->clock || !parts->random) {
     self->quit(make_error(errc::invalid_parameter,
@@ -25,8 +25,7 @@ inbox::behavior_type producer_actor(producer_pointer self,
   auto& state = self->state;
   state.self = self;
   state.parts.emplace(std::move(*parts));
-  state.tracer = tracer;
-  state.reply_address = reply_address;
+  state.options = options;
   state.budget = {state.parts->config.back_pressure_for_async_send_num,
                   state.parts->config.back_pressure_for_async_send_size};
   state.sends.emplace(state.parts->config, state.parts->random());
@@ -62,17 +61,26 @@ inbox::behavior_type producer_actor(producer_pointer self,
   };
 }
 
+/// Programs that leave them at their defaults rely on a burst of any size being accepted.
+bool has_buffer_settings(const producer_config& config) {
+  const producer_config defaults;
+  return !config.block_when_full
+         || config.back_pressure_for_async_send_num != defaults.back_pressure_for_async_send_num
+         || config.back_pressure_for_async_send_size != defaults.back_pressure_for_async_send_size;
+}
+
 } // namespace
 
 producer_handle spawn_producer(caf::actor_system& system, producer_parts parts) {
-  return spawn_producer(system, std::move(parts), {}, {});
+  const bool is_bounded = has_buffer_settings(parts.config);
+  return spawn_producer(system, std::move(parts), {.is_bounded = is_bounded});
 }
 
-message_producer spawn_producer(caf::actor_system& system, producer_parts parts, send_tracer tracer,
-                                client_id reply_address) {
+message_producer spawn_producer(caf::actor_system& system, producer_parts parts,
+                                actor_send_options options) {
   auto* home = parts.home;
   return spawn_in(home, system, producer_actor, std::make_shared<producer_parts>(std::move(parts)),
-                  std::move(tracer), std::move(reply_address));
+                  std::move(options));
 }
 
 } // namespace cafmq

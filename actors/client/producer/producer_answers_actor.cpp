@@ -27,7 +27,7 @@ void producer_state::accept_ending(transaction_ending ending) {
 
 caf::result<transaction_ended> producer_state::end(const end_transaction& wanted) {
   auto promise = self->make_response_promise<transaction_ended>();
-  if (tracer.ending) tracer.ending(wanted);
+  if (options.tracer.ending) options.tracer.ending(wanted);
   const auto& half = wanted.half;
   const auto done = [=](const caf::expected<transaction_end>& outcome) mutable {
     if (outcome)
@@ -109,8 +109,9 @@ void producer_state::send(const send_request& wanted, const std::string& cluster
                                     else
                                       promise.deliver(answer.error());
                                   });
-  if (!reply_address.value.empty()) request.set(property::reply_to_client, reply_address.value);
-  submit({.messages = {&request, 1}, .choice = {{}, {}, wanted.key}},
+  if (!options.reply_address.value.empty())
+    request.set(property::reply_to_client, options.reply_address.value);
+  submit({.messages = {&request, 1}, .choice = {{}, {}, wanted.key}, .may_wait = false},
          [=, this](const send_outcome& outcome) {
            if (!outcome.stored()) requests->fail(id, outcome.failure());
          });

@@ -22,12 +22,59 @@ sent_message sent_message_of(const send_result& result) {
           {result.queue_offset()}};
 }
 
-caf::expected<outgoing_run> encode_send(producer_parts& parts, const actor_send& send) {
-  if (send.is_batch) return parts.encoder.encode(send.messages, parts.clock());
-  if (send.half)
-    if (auto checked = parts.encoder.prepare_half(send.messages.front()); !checked)
-      return checked.error();
-  return parts.encoder.encode(send.messages.front(), parts.clock());
+caf::error encode_send(outgoing_run& run, producer_parts& parts, const actor_send& send) {
+  auto& encoder = parts.encoder;
+  if (send.is_batch) {
+    if (auto checked = encoder.check(send.messages); !checked) return std::move(checked.error());
+    encoder.encode_into(run, send.messages, parts.clock());
+    return {};
+  }
+  const auto& content = send.messages.front();
+  auto prepared = send.half ? encoder.prepare_half(content) : encoder.prepare(content);
+  if (!prepared) return std::move(prepared.error());
+  encoder.encode_into(run, *prepared, parts.clock());
+  return {};
+}
+
+/// A template, so that the completion takes one allocation.
+template <class Done>
+void submit_to(producer_state& producer, actor_send wanted, Done done) {
+  const auto& options = producer.options;
+  const auto count = std::ssize(wanted.messages);
+  if (options.is_bounded && !producer.budget.has_room(count))
+    return done(send_outcome{make_error(
+      errc::system_busy, "the producer's buffer is full (backPressureForAsyncSendNum or -Size); "
+                         "wait for the responses to earlier sends")});
+  if (auto wrong = encode_send(producer.encoded, *producer.parts, wanted))
+    return done(send_outcome{std::move(wrong)});
+  auto& one = producer.encoded.sends.front();
+  one.half = wanted.half;
+  one.mode = wanted.mode;
+  one.holds_room = options.waits_for_broker && wanted.may_wait;
+  if (!wanted.choice.key.empty() || !wanted.choice.queue.broker.value.empty())
+    one.choice = std::make_unique<queue_choice>(std::move(wanted.choice));
+  const auto bytes = one.bytes + send_overhead_bytes;
+  producer.budget.add(count, bytes);
+  one.done = [&producer, count, bytes,
+              next = std::move(done)](const send_outcome& outcome) mutable {
+    producer.budget.release(count, bytes);
+    next(outcome);
+  };
+  if (options.tracer.sending && wanted.mode != send_mode::oneway)
+    one.done = [trace = options.tracer.sending(wanted.messages, wanted.half),
+                next = std::move(one.done)](const send_outcome& outcome) {
+      trace(outcome.stored() ? outcome.all() : std::vector<send_result>{});
+      next(outcome);
+    };
+  producer.accept(producer.encoded);
+  producer.pump_soon();
+}
+
+/// A request is retried as the blocking `send` is, and a plain message as `send_async`.
+send_mode mode_of_current_message(const producer_state& producer) {
+  const bool is_async =
+    producer.options.waits_for_broker && !producer.self->current_message_id().is_request();
+  return is_async ? send_mode::async : send_mode::sync;
 }
 
 void recall_at(producer_state& producer, const std::string& address, const recall_delayed& wanted,
@@ -51,77 +98,61 @@ void recall_at(producer_state& producer, const std::string& address, const recal
 } // namespace
 
 void producer_state::submit(actor_send wanted, send_completion done) {
-  const auto count = std::ssize(wanted.messages);
-  if (!budget.has_room(count))
-    return done(send_outcome{make_error(
-      errc::system_busy, "the producer's buffer is full (backPressureForAsyncSendNum or -Size); "
-                         "wait for the responses to earlier sends")});
-  auto encoded = encode_send(*parts, wanted);
-  if (!encoded) return done(send_outcome{std::move(encoded.error())});
-  auto& one = encoded->sends.front();
-  one.half = wanted.half;
-  one.mode = wanted.mode;
-  if (!wanted.choice.key.empty() || !wanted.choice.queue.broker.value.empty())
-    one.choice = std::make_unique<queue_choice>(std::move(wanted.choice));
-  if (tracer.sending && wanted.mode != send_mode::oneway)
-    done = [trace = tracer.sending(wanted.messages, wanted.half),
-            next = std::move(done)](const send_outcome& outcome) {
-      trace(outcome.stored() ? outcome.all() : std::vector<send_result>{});
-      next(outcome);
-    };
-  const auto bytes = one.bytes + send_overhead_bytes;
-  budget.add(count, bytes);
-  one.done = [this, count, bytes, next = std::move(done)](const send_outcome& outcome) {
-    budget.release(count, bytes);
-    next(outcome);
-  };
-  accept(std::move(*encoded));
-  pump_soon();
+  submit_to(*this, std::move(wanted), std::move(done));
 }
 
 caf::result<sent_message> producer_state::send_one(const send_message& request) {
+  const auto mode = mode_of_current_message(*this);
   auto promise = self->make_response_promise<sent_message>();
   const auto& key = planted(bug::spread_keys) ? request.content.body : request.key;
-  submit(
-    {.messages = {&request.content, 1}, .choice = {request.queue, {}, key}, .half = request.half},
-    [promise, half = request.half](const send_outcome& outcome) mutable {
-      if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
-      auto sent = sent_message_of(outcome.single());
-      if (half) sent.offset_msg_id.clear(); // it gets one with its own place
-      promise.deliver(std::move(sent));
-    });
+  submit_to(*this,
+            {.messages = {&request.content, 1},
+             .choice = {request.queue, {}, key},
+             .mode = mode,
+             .half = request.half},
+            [promise, half = request.half](const send_outcome& outcome) mutable {
+              if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
+              auto sent = sent_message_of(outcome.single());
+              if (half) sent.offset_msg_id.clear(); // it gets one with its own place
+              promise.deliver(std::move(sent));
+            });
   return promise;
 }
 
 caf::result<sent_messages> producer_state::send_all(const send_messages& request) {
+  const auto mode = mode_of_current_message(*this);
   auto promise = self->make_response_promise<sent_messages>();
   std::vector<message> reversed;
   if (planted(bug::reorder_sends))
     reversed.assign(request.contents.rbegin(), request.contents.rend());
-  submit({.messages = reversed.empty() ? request.contents : reversed,
-          .choice = {request.queue, {}, request.key},
-          .is_batch = true},
-         [promise](const send_outcome& outcome) mutable {
-           if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
-           sent_messages sent;
-           for (const auto& result : outcome.all())
-             sent.results.push_back(sent_message_of(result));
-           if (planted(bug::reorder_sends)) std::ranges::reverse(sent.results);
-           promise.deliver(std::move(sent));
-         });
+  submit_to(*this,
+            {.messages = reversed.empty() ? request.contents : reversed,
+             .choice = {request.queue, {}, request.key},
+             .mode = mode,
+             .is_batch = true},
+            [promise](const send_outcome& outcome) mutable {
+              if (!outcome.stored()) return static_cast<void>(promise.deliver(outcome.failure()));
+              sent_messages sent;
+              const auto results = outcome.all();
+              sent.results.reserve(results.size());
+              for (const auto& result : results)
+                sent.results.push_back(sent_message_of(result));
+              if (planted(bug::reorder_sends)) std::ranges::reverse(sent.results);
+              promise.deliver(std::move(sent));
+            });
   return promise;
 }
 
 void producer_state::send_once(const message& content) {
-  submit({.messages = {&content, 1}, .mode = send_mode::oneway},
-         [this](const send_outcome& outcome) {
-           if (outcome.stored()) return;
-           ++dropped;
-           if (now() < next_drop_warning) return;
-           next_drop_warning = now() + drop_warning_interval;
-           log::warn("oneway-dropped", sentence(outcome.failure()),
-                     "; failed one-way sends so far: ", dropped);
-         });
+  submit_to(*this, {.messages = {&content, 1}, .mode = send_mode::oneway},
+            [this](const send_outcome& outcome) {
+              if (outcome.stored()) return;
+              ++dropped;
+              if (now() < next_drop_warning) return;
+              next_drop_warning = now() + drop_warning_interval;
+              log::warn("oneway-dropped", sentence(outcome.failure()),
+                        "; failed one-way sends so far: ", dropped);
+            });
 }
 
 caf::result<sent_message> producer_state::reply(const send_reply& wanted) {

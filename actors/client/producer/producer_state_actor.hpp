@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "actors/client/outage_watch.hpp"
+#include "actors/client/producer/actor_send_options.hpp"
 #include "actors/client/producer/open_requests.hpp"
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/client/producer/send_batcher.hpp"
 #include "actors/client/producer/send_budget.hpp"
-#include "actors/client/producer/send_tracer.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/send_request_actor.hpp"
@@ -54,6 +54,7 @@ struct actor_send {
   send_mode mode = send_mode::sync;
   bool is_batch = false;
   bool half = false;
+  bool may_wait = true; ///< beyond `send_msg_timeout`, while the broker makes progress
 };
 
 /// A view may come before the first answer of a name server: then it has neither queues nor a
@@ -76,8 +77,8 @@ struct producer_state {
   std::optional<producer_parts> parts;
   std::optional<send_batcher> sends;
   send_budget budget; // of actors, which cannot wait for room as threads do in the outbox
-  send_tracer tracer;
-  client_id reply_address;
+  actor_send_options options;
+  outgoing_run encoded;     // the latest send of an actor; its memory is reused
   std::int64_t dropped = 0; // one-way sends
   std::chrono::steady_clock::time_point next_drop_warning{};
   std::optional<transaction_endings> endings;
@@ -93,23 +94,25 @@ struct producer_state {
   std::set<broker_name> replaced; // where another client has taken its place
   std::map<topic_name, std::vector<caf::typed_response_promise<writable_queues>>> queue_questions;
   std::vector<caf::typed_response_promise<producer_closed>> closers; // not empty: it is closing
+  std::chrono::steady_clock::time_point
+    last_busy{}; // the latest tick before closing, or with sends
 
   auto now() const { return self->clock().now(); }
 
   // -- sends ----------------------------------------------------------------------------------
-  void accept(outgoing_run run) {
+  void accept(outgoing_run& run) {
     if (!closers.empty())
-      sends->refuse(std::move(run),
+      sends->refuse(std::exchange(run, {}),
                     make_error(errc::client_closed,
                                "the producer is being closed and accepts no more messages"));
     else
-      sends->accept(std::move(run), now());
+      sends->accept_from(run, now());
   }
 
   void drain() {
     pump_is_due = false;
     for (auto& run : parts->outbox.take())
-      accept(std::move(run));
+      accept(run);
     for (auto& ending : parts->transactions.take())
       accept_ending(std::move(ending));
     pump();
@@ -320,7 +323,15 @@ struct producer_state {
         promise.deliver(make_error(errc::client_closed, "the producer was closed"));
   }
 
+  /// Buffered sends take as long as their broker needs, so the owner cannot limit a close. Replies
+  /// and transactions get `send_msg_timeout` more.
+  bool is_close_overdue() {
+    if (closers.empty() || !sends->idle()) last_busy = now();
+    return options.waits_for_broker && now() - last_busy > parts->config.send_msg_timeout;
+  }
+
   void tick() {
+    if (is_close_overdue()) return stop({});
     sends->expire(now());
     endings->tick(now());
     requests->expire(now());

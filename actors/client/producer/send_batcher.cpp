@@ -47,7 +47,9 @@ send_batcher::topic_state& send_batcher::state_of(const topic_name& topic) {
   return i->second;
 }
 
-void send_batcher::accept(outgoing_run run, time_point now) {
+void send_batcher::accept(outgoing_run run, time_point now) { accept_from(run, now); }
+
+void send_batcher::accept_from(outgoing_run& run, time_point now) {
   auto& topic = state_of(run.topic);
   unfinished_ += static_cast<std::int64_t>(run.sends.size());
   std::span<const std::uint8_t> records{run.drafts};

@@ -94,6 +94,8 @@ public:
   send_batcher& operator=(const send_batcher&) = delete;
 
   void accept(outgoing_run run, time_point now);
+  /// The same, but `run` keeps its memory. Its sends are moved from.
+  void accept_from(outgoing_run& run, time_point now);
   /// A topic's queues or links changed. What was under way to a lost broker is in doubt.
   void show(const topic_view& view, time_point now);
   /// Topics that were sent to for the first time since the last call: ask for their views.

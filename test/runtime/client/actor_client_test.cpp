@@ -5,7 +5,9 @@
 #include <set>
 
 #include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/producer/producer_actor.hpp"
 #include "actors/client/routing/client_actor.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/client/pull_consumer.hpp"
 #include "runtime/net/connector_actor.hpp"
@@ -39,6 +41,10 @@ struct application {
   const std::vector<subscription> orders{subscription{{"orders"}}};
   bool pops = false;
 
+  void replace_server(const node_config& wanted) {
+    server = node{wanted};
+    settings.client.namesrv_addr = {server.name_server_address()};
+  }
   void start(int count) {
     settings.consumer.offset_store_dir = directory.path();
     mq = std::make_unique<actor_client>(
@@ -227,6 +233,118 @@ TEST_CASE_FIXTURE(application, "actor_client: a full producer refuses sends unti
   CHECK(error_of<sent_message>(shop, order) == errc::system_busy);
   mq->close();
   CHECK(logged.count("oneway-dropped") == 1);
+}
+
+TEST_CASE_FIXTURE(application,
+                  "actor_client: buffered sends wait for a quota in order, and close waits too") {
+  auto limited = embedded_node_config();
+  limited.broker->topic_message_quota = "orders:40";
+  replace_server(limited);
+  settings.producer.send_msg_timeout = 1s;
+  settings.producer.batch_bytes_max = 4'096;
+  start(1);
+  const auto shop = *mq->spawn_producer();
+  constexpr int count = 240;
+  for (int i = 0; i < count; ++i) {
+    const auto body = std::to_string(i) + std::string(1'000, ' ');
+    self->send(shop, send_message{{{"orders"}, body}, "customer 7", {}});
+  }
+  mq->close();
+  int stored = 0;
+  for (int i = 0; i < count; ++i)
+    self->receive([&](const sent_message&) { ++stored; }, [](const caf::error&) {});
+  REQUIRE(stored == count);
+  settings.consumer.orderly = true;
+  start(0);
+  consume(listener(), 1);
+  for (int expected = 0; expected < count;)
+    if (const auto body = finish_next(); body != "0") REQUIRE(std::stoi(body) == expected++);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: close gives up a request that gets no reply") {
+  settings.producer.send_msg_timeout = 1s;
+  start(1);
+  const auto shop = *mq->spawn_producer();
+  auto response = self->request(shop, 30s, send_request{{{"orders"}, "a book"}, 60s, {}});
+  consume(listener(), 1);
+  CHECK(std::set{finish_next(), finish_next()}.contains("a book"));
+  mq->close();
+  response.receive([](const received_reply&) { FAIL("nobody has replied"); },
+                   [](const caf::error& why) { CHECK(code_of(why) == errc::client_closed); });
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: it uses the queues of two broker names") {
+  SUBCASE("push") {}
+  SUBCASE("remoting") { settings.client.protocol = client_protocol::rocketmq; }
+  SUBCASE("orderly") { settings.consumer.orderly = true; }
+  SUBCASE("pop") { pops = true; }
+  auto other = embedded_node_config();
+  other.name_server.reset();
+  other.broker->broker_name = "broker-b";
+  other.broker->namesrv_addr = settings.client.namesrv_addr;
+  const node second{other};
+  REQUIRE(admin{client{{.namesrv_addr = settings.client.namesrv_addr}}}.ensure_topic({"orders"}));
+  start(0);
+  const auto shop = *mq->spawn_producer();
+  consume(listener(), 1);
+  std::set<std::string> brokers;
+  for (int i = 0; i < 8; ++i) {
+    const auto key = std::to_string(i);
+    self->request(shop, 20s, send_message{{{"orders"}, key}, key, {}})
+      .receive([&](const sent_message& sent) { brokers.insert(sent.queue.broker.value); },
+               [](const caf::error& why) { FAIL(sentence(why)); });
+    CHECK(finish_next() == key);
+  }
+  CHECK(brokers.size() == 2);
+  mq->close();
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: a consumer resumes behind expired messages") {
+  SUBCASE("push") {}
+  SUBCASE("remoting") { settings.client.protocol = client_protocol::rocketmq; }
+  SUBCASE("broadcasting") { settings.consumer.model = message_model::broadcasting; }
+  SUBCASE("pop") { pops = true; }
+  auto cleaning = embedded_node_config();
+  cleaning.broker->store.clean_resource_interval = 100ms;
+  replace_server(cleaning);
+  admin cluster{client{{.namesrv_addr = settings.client.namesrv_addr}}};
+  REQUIRE(cluster.ensure_topic({"orders"}, {.read_queues = 1, .write_queues = 1}));
+  start(1);
+  consume(listener(), 1);
+  CHECK(finish_next() == "0");
+  mq->close();
+  start(3);
+  REQUIRE(cluster.update_topic({"orders"}, {.retention = 3s}));
+  for (int i = 0; cluster.topic_queues({"orders"})->at(0).bounds.min.value < 4; ++i) {
+    REQUIRE(i < 300);
+    next(100ms);
+  }
+  consume(listener(), 1);
+  caf::anon_send(*mq->spawn_producer(), send_message{{{"orders"}, "fresh"}, {}, {}});
+  CHECK(finish_next() == "fresh");
+}
+
+TEST_CASE_FIXTURE(application, "spawn_producer: only a configured buffer refuses a burst") {
+  auto expected = errc::system_busy;
+  auto& sending = settings.producer;
+  SUBCASE("defaults") { expected = errc::client_closed; }
+  SUBCASE("no blocking") { sending.block_when_full = false; }
+  SUBCASE("a limit") { sending.back_pressure_for_async_send_num = 10; }
+  sending.send_msg_timeout = 60s;
+  const caf::scoped_actor mute_client{system};
+  const auto shop = spawn_producer(system, {.config = sending,
+                                            .client = caf::actor_cast<client_handle>(mute_client),
+                                            .id = {"127.0.0.1@shop"},
+                                            .encoder = {sending, 1, {1, 1, 1, 0}},
+                                            .clock = system_wall_clock(),
+                                            .random = system_random()});
+  const send_messages large{{{{"orders"}, std::string(1 << 20, 'x')}}, {}, {}};
+  for (int i = 0; i < 70; ++i)
+    caf::anon_send(shop, large);
+  auto response = self->request(shop, 30s, large);
+  self->send_exit(shop, caf::exit_reason::user_shutdown);
+  response.receive([](const sent_messages&) { FAIL("there is no broker"); },
+                   [&](const caf::error& why) { CHECK(code_of(why) == expected); });
 }
 
 TEST_CASE_FIXTURE(application, "actor_client: wrong settings are refused") {
