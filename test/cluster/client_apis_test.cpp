@@ -231,6 +231,37 @@ TEST_CASE_FIXTURE(recommended_cluster, "client APIs: each feature works over eac
       }
 }
 
+TEST_CASE_FIXTURE(recommended_cluster, "client APIs: a refused user gets nothing, and learns why") {
+  for (const auto& kind : kinds)
+    for (const auto& transport : texts{"remoting", "proxy"})
+      for (const auto& mistake : texts{"password", "user"}) {
+        trial one{*this, kind, transport, mistake};
+        INFO(one.topic);
+        one.restart();
+        one.send(one.make("private"));
+        auto& login = one.settings.client;
+        (mistake == "user" ? login.access_key : login.secret_key) = "guest";
+        const std::string reason = mistake == "user" ? "permission" : "authentication failed";
+        one.restart();
+        const auto refused = one.client->send(one.make("forged"), {});
+        CHECK(refused.code() == errc::no_permission);
+        CHECK_MESSAGE(refused.message().find(reason) != std::string::npos, refused.message());
+        const auto expect_warning = [&](const std::function<void()>& consume) {
+          const auto warnings = std::make_shared<arrivals>();
+          one.client = one.connect({.log = [=](const log_line& line) {
+            if (line.text.find(reason) != std::string::npos) warnings->add(line.text);
+          }});
+          consume();
+          CHECK_FALSE(warnings->await(1).empty());
+        };
+        expect_warning([&] { one.consume(); });
+        if (kind == "actors") // the blocking `receive` returns the error
+          expect_warning([&] { one.client->pop(one.topic, one.topic, one.recorder()); });
+        one.client.reset();
+        CHECK(one.consumed.await(0).empty());
+      }
+}
+
 /// A client chooses its name server at random, and says which.
 void connect_to(trial& t, const std::string& host) {
   for (int attempt = 0; attempt < 100; ++attempt) {

@@ -36,6 +36,7 @@ def prepare_clients(cluster: Cluster) -> None:
     cluster.run("topic create orders")
     password = os.urandom(12).hex()
     cluster.add_user("app", "Topic:* Pub,Sub", "Group:* Sub", password=password)
+    cluster.add_user("guest", password=password)  # has no permissions
     (cluster.folder / "native.json").symlink_to(keys / "operator.json")
     client = json.loads((keys / "admin.json").read_text())["client"] | {"accessKey": "app", "secretKey": password}
     for name, port in ("remoting", 9876), ("proxy", 8080):
