@@ -62,7 +62,9 @@ bool is_temporary(int status, const std::string& code) {
   return (status >= 500 && status != 501) || status == 408 || status == 429 || codes.contains(code);
 }
 
-bool demands_virtual_host(const std::string& code) { return code == "SecondLevelDomainForbidden"; }
+bool demands_virtual_host(const std::string& code) {
+  return code == "SecondLevelDomainForbidden" || code == "PathStyleDomainForbidden";
+}
 bool is_archive_refusal(const std::string& code) { return code == "InvalidObjectState"; }
 
 std::string advice_after(int status, const std::string& code) {
@@ -70,6 +72,11 @@ std::string advice_after(int status, const std::string& code) {
   if (is_archive_refusal(code))
     return "; the object is archived, so restore it from its storage class first";
   if (demands_virtual_host(code)) return "; use --addressing virtual";
+  if (code == "RequestTimeTooSkewed") return "; correct this machine's clock";
+  if (code == "InvalidAccessKeyId")
+    return "; check the credentials: the access key is unknown there";
+  if (code == "SignatureDoesNotMatch")
+    return "; check the credentials: the secret key is wrong, or a proxy changes the request";
   if (status == 401 || status == 403)
     return "; check the credentials, their permissions, and this machine's clock";
   if (status / 100 == 3 || code == "AuthorizationHeaderMalformed")

@@ -120,7 +120,8 @@ caf::expected<s3_address> find_address(const std::string& bucket, const s3_optio
     auto endpoint = checked_endpoint(address.endpoint, "S3");
     if (!endpoint) return endpoint.error();
     address.endpoint = std::move(*endpoint);
-    address.is_virtual_host = address.endpoint.ends_with(".aliyuncs.com");
+    address.is_virtual_host =
+      address.endpoint.ends_with(".aliyuncs.com") || address.endpoint.ends_with(".myqcloud.com");
   }
   if (!options.addressing.empty()) address.is_virtual_host = options.addressing == "virtual";
   return address;

@@ -40,6 +40,7 @@ std::vector<std::string> signature_headers(const http_request& request, const si
   const auto time = amz_date(now);
   std::map<std::string, std::string> headers{{"host", url.substr(host_at, path_at - host_at)},
                                              {"x-amz-date", time}};
+  if (!request.body.empty()) headers["content-type"] = request.content_type;
   for (const auto& one : request.headers)
     headers[one.substr(0, one.find(':'))] = one.substr(one.find(':') + 2);
   auto canonical = request.method + "\n"

@@ -165,6 +165,23 @@ TEST_CASE_FIXTURE(s3_stage, "s3_settings: China and virtual hosts") {
   CHECK(requests.back().url == "http://b.localhost:1/x/a");
 }
 
+TEST_CASE_FIXTURE(s3_stage, "s3_location: a refusal names its own cause") {
+  auto bucket = open({.endpoint = "http://localhost:1", .addressing = "path"});
+  for (const auto& [code, advice] : {std::pair{"PathStyleDomainForbidden", "--addressing virtual"},
+                                     {"RequestTimeTooSkewed", "correct this machine's clock"},
+                                     {"InvalidAccessKeyId", "access key is unknown"},
+                                     {"SignatureDoesNotMatch", "secret key is wrong"}}) {
+    responses = {{403, error_of(code)}};
+    const bool is_named = sentence(bucket.remove("a").error()).find(advice) != std::string::npos;
+    CHECK(is_named);
+  }
+}
+
+TEST_CASE("s3_signature: an upload signs its content type") {
+  const auto headers = signature_headers({"PUT", "http://localhost:1/b/a", "abc"}, {}, 0);
+  CHECK(headers.back().find("SignedHeaders=content-type;host;") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(s3_stage, "s3_location: an error inside a 200 response is an error") {
   std::string out;
   responses = {{200, "\n <?xml version=\"1.0\"?>" + error_of("InternalError")}, {200, ""}};
