@@ -381,6 +381,7 @@ const names other_commands{
   "cluster restart", "cluster stop",
   // It only writes files.
   "cluster init",
+  "cluster rollout",
   // One makes the kinds, one needs a group without consumers, and the others store ordinary
   // messages.
   "group set", "group delete", "transaction resolve", "key put", "key delete"};

@@ -3,6 +3,7 @@
 
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/deployment/cluster_init_command.hpp"
+#include "runtime/cli/deployment/rollout_command.hpp"
 #include "runtime/format/json_line.hpp"
 
 namespace cafmq::program {
@@ -66,6 +67,7 @@ void add_cluster_commands(CLI::App& app, action& chosen) {
     "cluster", "Set up, inspect or change a cluster, or run one on this machine");
   cluster->require_subcommand(1);
   add_cluster_init_command(*cluster, chosen);
+  add_rollout_command(*cluster, chosen);
   add_cluster_show_command(*cluster, chosen);
   auto options = std::make_shared<broker_options>();
 

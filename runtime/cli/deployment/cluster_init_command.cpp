@@ -11,7 +11,10 @@
 
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
+#include "config/json_tree.hpp"
+#include "runtime/cli/deployment/cluster_changes_text.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
+#include "runtime/cli/deployment/node_files.hpp"
 #include "runtime/cli/security/security_folder.hpp"
 #include "runtime/format/json_line.hpp"
 
@@ -29,17 +32,16 @@ struct init_options {
   bool json = false;
 
   fs::path own_folder() const { return fs::path{folder} / "operator"; }
+  fs::path main_file() const { return own_folder() / "cluster.json"; }
   fs::path layout_file() const { return own_folder() / "layout.json"; }
   fs::path standby_file() const { return own_folder() / "standby-layout.json"; }
   fs::path file_of(const std::string& host, const std::string& node) const {
     return fs::path{folder} / host / (node + ".json");
   }
-};
-
-struct planned_node {
-  fs::path path;
-  std::string text;
-  settings values;
+  /// A copy of that file as it was written, which tells an edit from an outdated value.
+  fs::path original_of(const std::string& host, const std::string& node) const {
+    return fs::path{folder} / host / ".generated" / node;
+  }
 };
 
 /// Empty if it has none. Debian lists a machine's own name with a loopback address.
@@ -60,49 +62,62 @@ std::string ipv4_address_of(const std::string& host) {
   return {};
 }
 
-cluster_layout stored_layout(const init_options& options) {
-  const auto file = options.layout_file();
-  if (fs::exists(file)) return read_layout(read_file(file), file);
-  const auto is_foreign = [](const fs::directory_entry& one) { return one.is_regular_file(); };
+site_layouts stored_layouts(const init_options& options) {
+  const auto read = [](const fs::path& file) {
+    return fs::exists(file) ? read_layout(read_file(file), file) : cluster_layout{};
+  };
+  site_layouts sites{read(options.layout_file())};
+  if (!sites.first.site.empty()) {
+    sites.second = read_layout(read_file(options.standby_file()), options.standby_file());
+    pair_sites(sites.first, sites.second);
+  }
+  const bool has_main_file = fs::exists(options.main_file());
+  if (!sites.first.machines.empty() || (has_main_file && options.request.is_rebuild)) return sites;
+  const auto is_foreign = [&](const fs::directory_entry& one) {
+    return one.is_regular_file() && one.path() != options.main_file()
+           && one.path() != options.standby_file();
+  };
   if (fs::exists(options.folder)
       && (!fs::is_directory(options.folder)
           || std::ranges::any_of(fs::recursive_directory_iterator{options.folder}, is_foreign)))
-    throw command_failed(exit_code::wrong_use, options.folder + " has files, but no "
-                                                 + file.string() + "; choose an empty folder");
-  std::random_device random;
-  return {std::to_string(random()) + std::to_string(random())};
+    throw command_failed(exit_code::wrong_use,
+                         options.folder + " has files, but no " + options.layout_file().string()
+                           + (has_main_file
+                                ? "; restore it, or add --rebuild if all machines are empty"
+                                : "; choose an empty folder"));
+  return sites;
 }
 
-/// A new replica gets the settings that an operator has given to its predecessor, or to the others.
-std::string former_text(const init_options& options, const cluster_layout& before,
-                        const cluster_layout& layout, const layout_machine& machine,
-                        const std::string& node) {
-  auto file = options.file_of(machine.host, node);
-  auto sources = before.machines; // the last one counts
-  std::stable_partition(sources.begin(), sources.end(),
-                        [&](const auto& one) { return layout.machine(one.host) != nullptr; });
-  for (const auto& other : sources)
-    if (before.machine(machine.host) == nullptr || !fs::exists(file))
-      if (const auto same = options.file_of(other.host, node); fs::exists(same)) file = same;
-  if (!fs::exists(file)) return "{}";
-  auto text = read_file(file);
-  usable(read_settings(text, file));
-  return text;
-}
-
-std::vector<planned_node> plan_nodes(const init_options& options, const cluster_layout& before,
-                                     const cluster_layout& layout, const security_choice& choice) {
-  std::vector<planned_node> result;
-  for (const auto& machine : layout.machines)
-    for (const auto& node : nodes_on(layout, machine)) {
-      const auto path = options.file_of(machine.host, node);
-      auto text =
-        node_text(layout, machine, node, former_text(options, before, layout, machine, node));
-      text = secured_text(text, read_settings(text, path).values,
-                          node_paths(installed_security_folder, machine.host), choice);
-      result.push_back({path, text, usable(read_settings(text, path))});
+/// Without a cluster file, as in a folder of release 1.3, only these files have the settings.
+std::vector<machine_file> stored_nodes(const init_options& options, const site_layouts& sites) {
+  std::vector<machine_file> result;
+  for (const auto& id : nodes_in(sites)) {
+    const auto path = options.file_of(id.host, id.node);
+    if (!fs::exists(path) && fs::exists(options.main_file())) continue;
+    if (!fs::exists(path))
+      throw command_failed(exit_code::wrong_use,
+                           path.string() + " is missing, and so is " + options.main_file().string()
+                             + ", so its settings are unknown. Copy it from /etc/cafmq of that "
+                               "machine, or of another one. For the defaults, write {} into it");
+    auto& file = result.emplace_back(machine_file{id, read_file(path)});
+    file.values = usable(read_settings(file.text, path));
+    if (const auto original = options.original_of(id.host, id.node); fs::exists(original)) {
+      file.original = read_file(original);
+      if (const auto faults = read_json(file.original, original).faults; !faults.empty())
+        throw command_failed(exit_code::wrong_use, to_lines(faults) + "; delete this file");
     }
+    if (file.values.sections.empty()) result.pop_back();
+  }
   return result;
+}
+
+/// Release 1.3 has them only in the nodes' files.
+void recover_first_controllers(cluster_layout& site, const std::vector<machine_file>& files) {
+  for (const auto& one : files)
+    if (site.has_replaced_controller() && site.first_controllers.empty()
+        && site.machine(one.id.host) != nullptr)
+      for (const auto& address : one.values.controller.controller_peers)
+        site.first_controllers.push_back(address.substr(0, address.rfind(':')));
 }
 
 void make_private_folder(const fs::path& folder) {
@@ -120,6 +135,11 @@ void write_machine(const init_options& options, const cluster_layout& layout,
   const auto folder = fs::path{options.folder} / machine.host;
   make_private_folder(folder);
   make_private_folder(folder / "security" / "nodes");
+  make_private_folder(options.original_of(machine.host, name_server_node).parent_path());
+  for (const auto& name : layout.removed_brokers) {
+    fs::remove(options.file_of(machine.host, name));
+    fs::remove(options.original_of(machine.host, name));
+  }
   const auto from = node_paths(keys.path(), machine.host);
   const auto to = node_paths(folder / "security", machine.host);
   keys.write(to.authorities, read_file(from.authorities), readable);
@@ -130,20 +150,24 @@ void write_machine(const init_options& options, const cluster_layout& layout,
   fs::permissions(folder / "install", fs::perms::owner_exec, fs::perm_options::add);
 }
 
-void write_for_operator(const init_options& options, const cluster_layout& layout,
-                        const cluster_layout& second, security_folder& keys) {
+void write_for_operator(const init_options& options, const site_layouts& sites,
+                        const std::vector<machine_file>& nodes, security_folder& keys) {
+  const auto& [layout, second] = sites;
   const auto monitoring = options.own_folder() / "prometheus";
   fs::create_directories(monitoring);
   keys.write(monitoring / "prometheus.yml", prometheus_text(layout, second), readable);
   keys.write(monitoring / "alerts.yml", alerts_text(), readable);
   keys.write(monitoring / "authority.pem", read_file(keys.path() + "/authority.pem"), readable);
-  if (!layout.balancer.empty())
-    keys.write(options.own_folder() / "haproxy.cfg", haproxy_text(layout), readable);
+  if (const auto file = options.own_folder() / "haproxy.cfg"; layout.balancer.empty())
+    fs::remove(file);
+  else
+    keys.write(file, haproxy_text(layout, accepts_proxy_header(nodes)), readable);
 }
 
 bool has_changed(const security_folder& keys, const fs::path& path) {
   return std::ranges::any_of(keys.written(), [&](const auto& one) {
-    return (one.path == path || one.path.starts_with(path.string() + "/"))
+    return one.path.find("/.generated/") == std::string::npos
+           && (one.path == path || one.path.starts_with(path.string() + "/"))
            && std::string_view{one.result} != "unchanged";
   });
 }
@@ -153,31 +177,45 @@ cluster_layout with_machines_of(cluster_layout first, const cluster_layout& seco
   return first;
 }
 
-std::string steps_text(const init_options& options, const cluster_layout& first_before,
-                       const cluster_layout& first, const cluster_layout& second_before,
-                       const cluster_layout& second, const security_folder& keys) {
-  const auto before = with_machines_of(first_before, second_before);
+/// Whether it gets the controller or a replica of a machine that has left.
+bool takes_over(const cluster_layout& before, const cluster_layout& now, const std::string& host) {
+  if (before.machine(host) == nullptr || now.machine(host) == nullptr) return false;
+  return before.machine(host)->controller_id != now.machine(host)->controller_id
+         || std::ranges::any_of(before.brokers, [&](const layout_broker& one) {
+              return std::ranges::count(one.hosts, host)
+                     < std::ranges::count(nodes_on(now, *now.machine(host)), one.name);
+            });
+}
+
+std::string steps_text(const init_options& options, const site_layouts& former,
+                       const site_layouts& sites, const security_folder& keys) {
+  const auto& [first, second] = sites;
+  const auto before = with_machines_of(former.first, former.second);
   const auto layout = with_machines_of(first, second);
   std::string added, changed, text;
   const auto folder_of_machine = [&](const auto& one) {
     return fs::path{options.folder} / one.host;
   };
   for (const auto& one : layout.machines)
-    if (has_changed(keys, folder_of_machine(one)))
-      (before.machine(one.host) == nullptr ? added : changed) +=
-        "  " + folder_of_machine(one).string() + "\n";
+    if (has_changed(keys, folder_of_machine(one))) {
+      const bool is_first = before.machine(one.host) == nullptr || options.request.is_rebuild
+                            || takes_over(former.first, first, one.host)
+                            || takes_over(former.second, second, one.host);
+      (is_first ? added : changed) += "  " + folder_of_machine(one).string() + "\n";
+    }
   if (!added.empty())
     text +=
       "Copy each of these folders to its machine, and run its script install as root:\n" + added;
   text += "Operate the cluster with:\n  export CAFMQ_CONFIG=" + keys.path() + "/operator.json\n";
   for (const auto& old : before.machines) {
     if (layout.machine(old.host) != nullptr) continue;
-    const auto& site = first_before.machine(old.host) != nullptr ? first : second;
-    if (old.controller_id > 0)
+    const auto& site = former.first.machine(old.host) != nullptr ? first : second;
+    if (old.controller_id > 0 && site.has_replaced_controller())
       text +=
         "Then" + (site.site.empty() ? "" : ", while site " + site.site + " is active,")
-        + " replace the controller (if the cluster was never started, delete " + options.folder
-        + " and begin again):\n  cafmq cluster controller replace " + controller_address(old) + " "
+        + " replace the controller (if all machines are empty, repeat this command with --rebuild "
+          "instead):\n  cafmq cluster controller replace "
+        + controller_address(old) + " "
         + controller_address(std::ranges::max(site.machines, {}, &layout_machine::controller_id))
         + "\n";
     text += "Keep the nodes of " + old.host + " stopped, and delete "
@@ -190,7 +228,7 @@ std::string steps_text(const init_options& options, const cluster_layout& first_
   if (const auto folder = options.own_folder() / "prometheus"; has_changed(keys, folder))
     text += "Give the files in " + folder.string() + " to Prometheus.\n";
   return text + "Check the result with cafmq doctor. Keep " + options.own_folder().string()
-         + " off the machines, and save it: it has the authority's key.\n";
+         + " off the machines, and save it: it has the settings and the authority's key.\n";
 }
 
 void check_distinct(const cluster_layout& layout) {
@@ -216,14 +254,14 @@ std::string find_addresses(cluster_layout& layout) {
 
 /// Checks everything before it writes anything. A repeated command completes an interrupted one.
 exit_code init_cluster(const init_options& options) {
-  const auto before = stored_layout(options);
-  const auto second_file = options.standby_file();
-  const auto second_before =
-    fs::exists(second_file) ? read_layout(read_file(second_file), second_file) : cluster_layout{};
-  auto layout = updated(before, options.request);
-  auto second = updated_standby(second_before, layout, options.request);
-  const auto notes = find_addresses(layout) + find_addresses(second);
-  check_distinct(with_machines_of(layout, second));
+  auto before = stored_layouts(options);
+  const auto former = stored_nodes(options, before);
+  recover_first_controllers(before.first, former);
+  recover_first_controllers(before.second, former);
+  const auto path = options.main_file();
+  const auto text = fs::exists(path) ? read_file(path) : "";
+  const auto stored =
+    fs::exists(path) ? read_cluster_file(text, path) : cluster_file_of(before, path);
   security_folder keys{options.own_folder(), std::chrono::days{options.days}, std::nullopt};
   if (!fs::exists(keys.path() + "/admin-password") && fs::exists(keys.path() + "/admin.json"))
     throw command_failed(exit_code::wrong_use,
@@ -231,14 +269,21 @@ exit_code init_cluster(const init_options& options) {
                            + "/admin-password is missing; write the admin's password into it, "
                              "which admin.json there has as secretKey");
   const security_choice choice{.admin = "admin:" + keys.admin_password()};
-  auto nodes = plan_nodes(options, before, layout, choice);
-  // The replicas of a new standby get the settings of the first site's.
-  for (auto& one :
-       plan_nodes(options, second_before.machines.empty() ? before : second_before, second, choice))
-    nodes.push_back(std::move(one));
+  auto file = stored;
+  auto notes = import_edits(file, before, former, choice);
+  if (std::random_device random; before.first.id.empty() || options.request.is_rebuild)
+    before.first.id = std::to_string(random()) + std::to_string(random());
+  auto sites = apply_options(file, before, options.request);
+  auto& [layout, second] = sites;
+  notes += find_addresses(layout) + find_addresses(second);
+  check_distinct(with_machines_of(layout, second));
+  const auto nodes = generate_nodes(file, sites, former, choice);
   make_private_folder(options.own_folder());
+  keys.write(path, !text.empty() && to_text(file) == to_text(stored) ? text : to_text(file),
+             secret);
+  if (!second.machines.empty()) keys.write(options.standby_file(), to_text(second), readable);
   keys.write(options.layout_file(), to_text(layout), readable);
-  if (!second.machines.empty()) keys.write(second_file, to_text(second), readable);
+  if (second.machines.empty()) fs::remove(options.standby_file());
   keys.create();
   keys.ensure_operator();
   std::vector<settings> all;
@@ -249,13 +294,19 @@ exit_code init_cluster(const init_options& options) {
   for (const auto* site : {&layout, &second})
     for (const auto& machine : site->machines)
       write_machine(options, *site, machine, keys);
-  for (const auto& node : nodes)
-    keys.write(node.path, node.text, node.values.has("broker") ? secret : readable);
-  write_for_operator(options, layout, second, keys);
+  for (const auto& one : nodes) {
+    keys.write(options.file_of(one.id.host, one.id.node), one.text,
+               one.values.has("broker") ? secret : readable);
+    keys.write(options.original_of(one.id.host, one.id.node), one.text, secret);
+  }
+  write_for_operator(options, sites, nodes, keys);
   if (!options.json)
-    print(notes + steps_text(options, before, layout, second_before, second, keys));
-  for (const auto& [path, result] : keys.written())
-    if (options.json) print(json_line{}.text("file", path).text("result", result).str() + "\n");
+    print(notes + changed_settings_text(former, nodes)
+          + changed_layout_text(file, before, sites, options.request)
+          + steps_text(options, before, sites, keys));
+  for (const auto& one : keys.written())
+    if (options.json)
+      print(json_line{}.text("file", one.path).text("result", one.result).str() + "\n");
   return exit_code::ok;
 }
 
@@ -287,10 +338,13 @@ void add_cluster_init_command(CLI::App& cluster, action& chosen) {
     ->type_name("URL");
   init->add_option("--days", options->days, "Lifetime of new certificates; 730 by default")
     ->check(CLI::Range(1, 3'650));
+  init->add_flag("--rebuild", request.is_rebuild,
+                 "Write the folders for empty machines, with a new set of controllers");
   init->add_flag("--json", options->json, "JSON for scripts: one object per file");
-  init->footer("Repeat it to add machines or broker names. A new host replaces one that --hosts no "
-               "longer lists. Keys, the password, omitted options and the settings that you have "
-               "added to the files are kept.");
+  init->footer(
+    "FOLDER/operator/cluster.json describes the cluster: edit it, and repeat the command. "
+    "Options, and edits of the machines' files, are saved there. A new host replaces one "
+    "that is no longer listed. --brokers only adds names. Keys and the password are kept.");
   init->callback([&chosen, options] {
     chosen = [options] {
       try {

@@ -81,11 +81,14 @@ void check_layout(const cluster_layout& layout) {
     refuse_layout("--balancer: it needs a name of its own, because it uses the ports of the nodes");
   if (layout.brokers.size() > layout_entries_max)
     refuse_layout("--brokers: at most " + std::to_string(layout_entries_max) + " names");
+  std::ranges::for_each(layout.removed_brokers, check_broker_name);
   bool is_whole =
     controllers.size() == cluster_layout::replicas && is_plain_word(layout.id, "", 64);
-  for (const auto& [name, places] : layout.brokers) {
+  for (const auto& [name, places, slot] : layout.brokers) {
     check_broker_name(name);
-    is_whole = is_whole && places.size() == cluster_layout::replicas
+    is_whole = is_whole && slot >= 0 && slot < int{layout_entries_max}
+               && std::ranges::count(layout.brokers, slot, &layout_broker::slot) == 1
+               && places.size() == cluster_layout::replicas
                && std::set(places.begin(), places.end()).size() == places.size()
                && std::ranges::all_of(places, [&](const auto& one) { return layout.machine(one); });
   }
@@ -98,9 +101,12 @@ std::ptrdiff_t replicas_on(const cluster_layout& layout, const std::string& host
   });
 }
 
-std::vector<std::string> choose_hosts(const cluster_layout& layout) {
-  std::vector<std::string> chosen;
+/// Completes `chosen`.
+std::vector<std::string> choose_hosts(const cluster_layout& layout,
+                                      std::vector<std::string> chosen = {}) {
   std::multiset<std::string> zones;
+  for (const auto& host : chosen)
+    zones.insert(layout.machine(host)->zone);
   const auto rank = [&](const layout_machine& one) {
     return std::tuple{std::ranges::count(chosen, one.host), zones.count(one.zone),
                       replicas_on(layout, one.host)};
@@ -113,14 +119,35 @@ std::vector<std::string> choose_hosts(const cluster_layout& layout) {
   return chosen;
 }
 
+/// For the successor of a controller.
+std::int64_t next_controller_id(cluster_layout& layout) {
+  if (!layout.has_replaced_controller()) layout.first_controllers = layout.controller_hosts();
+  return std::ranges::max(layout.machines, {}, &layout_machine::controller_id).controller_id + 1;
+}
+
+void set_controller(cluster_layout& layout, const std::string& host, std::int64_t id) {
+  std::ranges::find(layout.machines, host, &layout_machine::host)->controller_id = id;
+}
+
 void replace_machine(cluster_layout& layout, layout_machine& machine, const std::string& host) {
   for (auto& broker : layout.brokers)
     std::ranges::replace(broker.hosts, machine.host, host);
-  const auto newest = std::ranges::max(layout.machines, {}, &layout_machine::controller_id);
-  machine = {host, {}, machine.zone, machine.controller_id == 0 ? 0 : newest.controller_id + 1};
+  layout.successors[machine.host] = host;
+  machine = {host, {}, machine.zone, machine.controller_id == 0 ? 0 : next_controller_id(layout)};
 }
 
-void set_hosts(cluster_layout& layout, const std::vector<std::string>& hosts) {
+void remove_machine(cluster_layout& layout, std::vector<layout_machine>::iterator machine) {
+  const auto host = machine->host;
+  const auto id = machine->controller_id == 0 ? 0 : next_controller_id(layout);
+  layout.machines.erase(machine);
+  if (id != 0) set_controller(layout, choose_hosts(layout, layout.controller_hosts()).back(), id);
+  for (auto& broker : layout.brokers)
+    if (auto others = broker.hosts; std::erase(others, host) > 0)
+      std::ranges::replace(broker.hosts, host, choose_hosts(layout, others).back());
+}
+
+void set_hosts(cluster_layout& layout, const layout_request& request) {
+  const auto& hosts = request.hosts;
   check_hosts(hosts);
   auto added = hosts;
   std::erase_if(added, [&](const auto& host) { return layout.machine(host) != nullptr; });
@@ -130,17 +157,17 @@ void set_hosts(cluster_layout& layout, const std::vector<std::string>& hosts) {
   std::erase_if(layout.machines, [&](const layout_machine& one) {
     return is_dropped(one) && one.controller_id == 0 && replicas_on(layout, one.host) == 0;
   });
-  if (std::ranges::count_if(layout.machines, is_dropped) > 1)
+  if (!request.is_rebuild && std::ranges::count_if(layout.machines, is_dropped) > 1)
     refuse_layout(
       "--hosts: it lacks several machines of the cluster. Replace one at a time, or the "
-      "cluster loses its majority. For another cluster, choose another folder");
-  if (const auto lost = std::ranges::find_if(layout.machines, is_dropped);
-      lost != layout.machines.end()) {
-    if (added.empty())
-      refuse_layout("--hosts: " + lost->host + " has replicas; keep it, or name its replacement");
-    replace_machine(layout, *lost, added.front());
-    added.erase(added.begin());
-  }
+      "cluster loses its majority. If all machines are empty, add --rebuild");
+  for (auto& one : layout.machines)
+    if (is_dropped(one) && !added.empty()) {
+      replace_machine(layout, one, added.front());
+      added.erase(added.begin());
+    }
+  while (std::ranges::any_of(layout.machines, is_dropped))
+    remove_machine(layout, std::ranges::find_if(layout.machines, is_dropped));
   for (const auto& host : added)
     layout.machines.push_back({host});
 }
@@ -154,7 +181,39 @@ void set_zones(cluster_layout& layout, const layout_request& request) {
       request.zones[i];
 }
 
+void set_brokers(cluster_layout& layout, const std::vector<std::string>& names) {
+  if (names.empty()) refuse_layout("--brokers: name at least one");
+  const auto is_dropped = [&](const auto& one) { return std::ranges::count(names, one.name) == 0; };
+  for (const auto& one : layout.brokers)
+    if (is_dropped(one)) layout.removed_brokers.push_back(one.name);
+  std::erase_if(layout.brokers, is_dropped);
+  for (const auto& name : names) {
+    if (std::ranges::count(names, name) > 1)
+      refuse_layout("--brokers: " + name + " is named twice");
+    if (std::ranges::count(layout.brokers, name, &layout_broker::name) > 0) continue;
+    int slot = 0;
+    while (std::ranges::count(layout.brokers, slot, &layout_broker::slot) > 0)
+      ++slot;
+    layout.brokers.push_back({name, choose_hosts(layout), slot});
+    std::erase(layout.removed_brokers, name);
+  }
+}
+
 } // namespace
+
+std::vector<std::string> cluster_layout::hosts() const {
+  std::vector<std::string> result;
+  std::ranges::transform(machines, std::back_inserter(result), &layout_machine::host);
+  return result;
+}
+
+std::vector<std::string> cluster_layout::controller_hosts() const {
+  const auto id_of = [this](const std::string& host) { return machine(host)->controller_id; };
+  auto result = hosts();
+  std::erase_if(result, [&](const auto& host) { return id_of(host) <= 0; });
+  std::ranges::sort(result, {}, id_of);
+  return result;
+}
 
 const layout_machine* cluster_layout::machine(const std::string& host) const {
   const auto found = std::ranges::find(machines, host, &layout_machine::host);
@@ -166,40 +225,41 @@ bool cluster_layout::has_replaced_controller() const {
     machines, [](const layout_machine& one) { return one.controller_id > std::int64_t{replicas}; });
 }
 
+bool is_tier_location(const std::string& text) {
+  return text.starts_with('/') || text.find("://") != std::string::npos;
+}
+
 cluster_layout updated(cluster_layout layout, const layout_request& request) {
   const bool is_new = layout.machines.empty();
-  if (is_new || !request.hosts.empty()) set_hosts(layout, request.hosts);
+  set_hosts(layout, request);
   set_zones(layout, request);
-  if (is_new) {
+  if (is_new || request.is_rebuild) {
     std::int64_t id = 0;
-    for (const auto& host : choose_hosts(layout))
-      std::ranges::find(layout.machines, host, &layout_machine::host)->controller_id = ++id;
+    for (const auto& host : choose_hosts(layout, layout.controller_hosts()))
+      set_controller(layout, host, ++id);
+    layout.first_controllers.clear();
   }
-  if (!request.balancer.empty()) layout.balancer = request.balancer;
-  if (!request.tier.empty() && !request.tier.starts_with('/')
-      && request.tier.find("://") == std::string::npos)
+  layout.balancer = request.balancer;
+  if (!request.tier.empty() && !is_tier_location(request.tier))
     refuse_layout("--tier: give an absolute path that all machines share, or s3://BUCKET/PREFIX");
-  if (!layout.tier.empty() && !request.tier.empty() && request.tier != layout.tier)
-    refuse_layout("--tier: the cluster already uses " + layout.tier
-                  + "; docs/storage.md says how to move a tier");
-  if (!request.tier.empty()) layout.tier = request.tier;
-  for (const auto& name :
-       is_new&& request.brokers.empty() ? std::vector<std::string>{"broker-a"} : request.brokers)
-    if (std::ranges::count(layout.brokers, name, &layout_broker::name) == 0)
-      layout.brokers.push_back({name, choose_hosts(layout)});
+  layout.tier = request.tier;
+  set_brokers(layout, request.brokers);
   check_layout(layout);
   return layout;
 }
 
 cluster_layout updated_standby(cluster_layout second, cluster_layout& first,
                                const layout_request& request) {
-  if (second.machines.empty() && request.standby_hosts.empty()) {
-    if (!request.sites.empty()) refuse_layout("--sites: it needs --standby-hosts");
-    return second;
+  if (request.standby_hosts.empty()) {
+    if (!request.sites.empty() && second.machines.empty())
+      refuse_layout("--sites: it needs the hosts of a standby site");
+    first.site.clear();
+    first.other_hosts.clear();
+    return {};
   }
-  layout_request own{request.standby_hosts, {}, {}, first.balancer, first.tier};
-  for (const auto& one : first.brokers)
-    own.brokers.push_back(one.name);
+  auto own = request;
+  own.hosts = request.standby_hosts;
+  own.zones.clear();
   second.id = first.id;
   try {
     second = updated(std::move(second), own);
@@ -218,20 +278,26 @@ cluster_layout updated_standby(cluster_layout second, cluster_layout& first,
     first.site = names.empty() ? "site-a" : names[0];
     second.site = names.empty() ? "site-b" : names[1];
   }
-  second.is_second_site = true;
-  for (const auto& one : first.machines) {
+  for (const auto& one : first.machines)
     if (second.machine(one.host) != nullptr)
       refuse_layout("--standby-hosts: " + one.host + " is a machine of the first site");
-    second.other_hosts.push_back(one.host);
-  }
-  for (const auto& one : second.machines)
-    first.other_hosts.push_back(one.host);
+  pair_sites(first, second);
   return second;
+}
+
+void pair_sites(cluster_layout& first, cluster_layout& second) {
+  second.is_second_site = true;
+  second.other_hosts = first.hosts();
+  first.other_hosts = second.hosts();
 }
 
 std::string to_text(const cluster_layout& layout) {
   nlohmann::json stored = layout;
   if (!layout.site.empty()) stored["site"] = layout.site;
+  if (!layout.first_controllers.empty()) stored["first_controllers"] = layout.first_controllers;
+  if (!layout.removed_brokers.empty()) stored["removed_brokers"] = layout.removed_brokers;
+  for (std::size_t i = 0; i < layout.brokers.size(); ++i)
+    stored["brokers"][i]["slot"] = layout.brokers[i].slot;
   return stored.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
@@ -240,6 +306,10 @@ cluster_layout read_layout(const std::string& text, const std::string& file) {
     const auto stored = nlohmann::json::parse(text);
     auto layout = stored.get<cluster_layout>();
     layout.site = stored.value("site", "");
+    layout.first_controllers = stored.value("first_controllers", layout.first_controllers);
+    layout.removed_brokers = stored.value("removed_brokers", layout.removed_brokers);
+    for (std::size_t i = 0; i < layout.brokers.size(); ++i)
+      layout.brokers[i].slot = stored["brokers"][i].value("slot", static_cast<int>(i));
     check_layout(layout);
     return layout;
   } catch (const std::exception& problem) {

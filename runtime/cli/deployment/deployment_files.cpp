@@ -32,28 +32,23 @@ std::string bind_address_of(const layout_machine& machine) {
   return is_loopback(machine.host) ? machine.address : "0.0.0.0";
 }
 
-std::vector<std::string> controllers_in(const cluster_layout& layout) {
-  auto machines = layout.machines;
-  std::ranges::sort(machines, {}, &layout_machine::controller_id);
-  std::vector<std::string> result;
-  for (const auto& one : machines)
-    if (one.controller_id > 0) result.push_back(controller_address(one));
-  return result;
+std::vector<std::string> controller_addresses(std::vector<std::string> hosts) {
+  for (auto& one : hosts)
+    one = at_port(one, controller_port);
+  return hosts;
 }
 
-/// Counted from 0.
-int place_of(const cluster_layout& layout, const std::string& broker) {
-  return static_cast<int>(std::ranges::find(layout.brokers, broker, &layout_broker::name)
-                          - layout.brokers.begin());
+const layout_broker& broker_in(const cluster_layout& layout, const std::string& name) {
+  return *std::ranges::find(layout.brokers, name, &layout_broker::name);
 }
 
 int console_port_of(const cluster_layout& layout, const std::string& node) {
-  return console_port + (node == name_server_node ? 0 : 1 + place_of(layout, node));
+  return console_port + (node == name_server_node ? 0 : 1 + broker_in(layout, node).slot);
 }
 
 site_wiring wiring_of(const cluster_layout& layout) {
   site_wiring site{{},
-                   controllers_in(layout),
+                   controller_addresses(layout.controller_hosts()),
                    layout.has_replaced_controller(),
                    layout.site,
                    layout.is_second_site};
@@ -75,8 +70,8 @@ node_wiring wiring_of(const cluster_layout& layout, const layout_machine& machin
       wiring.controller = {machine.controller_id, controller_port, "/var/lib/cafmq/controller"};
     return wiring;
   }
-  const auto place = place_of(layout, node);
-  const auto& hosts = layout.brokers[static_cast<std::size_t>(place)].hosts;
+  const auto place = broker_in(layout, node).slot;
+  const auto& hosts = broker_in(layout, node).hosts;
   wiring.replica = {.broker = node,
                     .id = std::ranges::find(hosts, machine.host) - hosts.begin() + 1,
                     .port = first_broker_port + 10 * place,
@@ -89,11 +84,29 @@ node_wiring wiring_of(const cluster_layout& layout, const layout_machine& machin
   return wiring;
 }
 
+constexpr const char* haproxy_resolvers = R"(
+# The servers follow changed addresses in DNS. HAProxy's resolver uses neither /etc/hosts nor search
+# domains, so each has a backup with the address that the system gave at the last start or reload.
+resolvers dns
+  parse-resolv-conf
+  hold nx 1d
+  hold other 1d
+  hold refused 1d
+  hold timeout 1d
+)";
+
+std::string haproxy_servers(const std::string& host, int port) {
+  const auto address = " " + at_port(host, port);
+  if (is_ipv4(host)) return "  server " + host + address + "\n";
+  return "  server " + host + address + " resolvers dns resolve-prefer ipv4 init-addr none\n"
+         + "  server " + host + "_system" + address + " backup init-addr libc,none\n";
+}
+
 } // namespace
 
 std::vector<std::string> nodes_on(const cluster_layout& layout, const layout_machine& machine) {
   std::vector<std::string> result{name_server_node};
-  for (const auto& [name, hosts] : layout.brokers)
+  for (const auto& [name, hosts, slot] : layout.brokers)
     if (std::ranges::count(hosts, machine.host) > 0) result.push_back(name);
   return result;
 }
@@ -103,41 +116,54 @@ std::string controller_address(const layout_machine& machine) {
 }
 
 std::string node_text(const cluster_layout& layout, const layout_machine& machine,
-                      const std::string& node, const std::string& before) {
-  const auto former = ordered_json::parse(before);
-  auto file =
-    ordered_json::parse(wired_text(before, wiring_of(layout, machine, node), wiring_of(layout)));
+                      const std::string& node, const std::string& own) {
+  auto file = ordered_json::parse(own);
+  if (file.contains("controller")) file["controller"].erase("controllerPeers");
+  if (node == name_server_node && !layout.first_controllers.empty())
+    file["controller"]["controllerPeers"] = controller_addresses(layout.first_controllers);
+  file = ordered_json::parse(
+    wired_text(file.dump(), wiring_of(layout, machine, node), wiring_of(layout)));
   if (node != name_server_node) {
     file["broker"].emplace("brokerRole", "SYNC_MASTER");
     file["broker"].emplace("minInSyncReplicas", 2);
     file["broker"].emplace("autoCreateTopicEnable", false);
   }
   file["console"].emplace("useTLS", true);
-  return file == former ? before : file.dump(2) + "\n";
+  return file.dump(2) + "\n";
 }
 
 std::string install_text(const cluster_layout& layout, const layout_machine& machine) {
   std::string nodes;
   for (const auto& node : nodes_on(layout, machine))
-    nodes += (nodes.empty() ? "" : " ") + node;
-  const std::string mark = "cluster='' host='' address='' nodes=''";
+    nodes.append(nodes.empty() ? "--nodes=" : ",").append(node);
+  std::string removed;
+  for (const auto& node : layout.removed_brokers)
+    removed.append(removed.empty() ? "--removed=" : ",").append(node);
+  const std::string mark = "cluster='' host='' address='' nodes='' removed=''";
   std::string text = cafmq_install_script;
   return text.replace(text.find(mark), mark.size(),
                       "cluster='" + layout.id + "' host='" + machine.host + "' address='"
-                        + machine.address + "' nodes='" + nodes + "'");
+                        + machine.address + "' nodes='" + nodes + "' removed='" + removed + "'");
 }
 
 std::string unit_text() { return cafmq_unit_file; }
 std::string alerts_text() { return cafmq_alert_rules; }
 
-std::string haproxy_text(const cluster_layout& layout) {
+std::string haproxy_text(const cluster_layout& layout, bool sends_proxy_header) {
+  auto hosts = layout.hosts();
+  hosts.insert(hosts.end(), layout.other_hosts.begin(), layout.other_hosts.end());
   std::string text = "# For " + layout.balancer + R"(. Written by cafmq cluster init.
+global
+  user haproxy
+  group haproxy
+
 defaults
   mode tcp
   timeout connect 1s
   timeout client 1h
   timeout server 1h
   option redispatch 1
+  option allbackups
   option httpchk GET /ready
   # Clients verify the nodes themselves; the health check carries no secret.
   default-server check check-ssl verify none port )"
@@ -145,6 +171,11 @@ defaults
                      // After a move, all servers are down until a check succeeds twice.
                      + (layout.site.empty() ? "" : " downinter 500ms fastinter 100ms")
                      + " inter 1s fall 1 rise 2 on-marked-down shutdown-sessions\n";
+  text += sends_proxy_header ? "  default-server send-proxy-v2\n"
+                             : "  # All clients have this balancer's address. For send-proxy-v2, "
+                               "set the addresses from which\n"
+                               "  # it dials as node.proxyProtocolAddresses in cluster.json.\n";
+  if (!std::ranges::all_of(hosts, is_ipv4)) text += haproxy_resolvers;
   for (const auto& [name, port] :
        {std::pair{"cafmq-remoting", proxy_port}, std::pair{"cafmq-grpc", name_server_port}}) {
     text += std::string{"\nlisten "} + name + "\n  bind " + at_port("", port) + "\n";
@@ -153,10 +184,8 @@ defaults
         std::string{"  # No site is ready during a move, and a client that is refused backs off.\n"
                     "  tcp-request inspect-delay 2s\n  tcp-request content accept if { nbsrv("}
         + name + ") gt 0 } or WAIT_END\n";
-    for (const auto& one : layout.machines)
-      text += "  server " + one.host + " " + at_port(one.host, port) + "\n";
-    for (const auto& host : layout.other_hosts)
-      text += "  server " + host + " " + at_port(host, port) + "\n";
+    for (const auto& host : hosts)
+      text += haproxy_servers(host, port);
   }
   return text;
 }

@@ -19,13 +19,13 @@ std::vector<std::string> nodes_on(const cluster_layout& layout, const layout_mac
 std::string controller_address(const layout_machine& machine);
 
 /// A node's configuration, without the security settings. It sets the addresses and ids, and keeps
-/// all other values of `before`: this node's file, that of the same node elsewhere, or "{}".
+/// all other values of the configuration `own`.
 std::string node_text(const cluster_layout& layout, const layout_machine& machine,
-                      const std::string& node, const std::string& before);
+                      const std::string& node, const std::string& own);
 
 std::string install_text(const cluster_layout& layout, const layout_machine& machine);
 std::string unit_text();
-std::string haproxy_text(const cluster_layout& layout);
+std::string haproxy_text(const cluster_layout& layout, bool sends_proxy_header);
 std::string prometheus_text(const cluster_layout& first, const cluster_layout& second = {});
 std::string alerts_text();
 

@@ -1,5 +1,8 @@
 #include "runtime/cli/deployment/production_review.hpp"
 
+#include <map>
+#include <set>
+
 #include "actors/rules/definition_rules.hpp"
 #include "config/config_check.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -44,6 +47,50 @@ broker_config reviewed_part_of(const broker_settings& running) {
   return broker;
 }
 
+/// Who has each value of a setting.
+using setting_holders = std::map<std::string, std::set<std::string>>;
+
+std::string holders_text(const setting_holders& values) {
+  std::string text;
+  for (const auto& [value, holders] : values) {
+    text.append(text.empty() ? "" : "; ").append(value);
+    for (const auto& one : holders)
+      text.append(one == *holders.begin() ? " at " : ", ").append(one);
+  }
+  return text;
+}
+
+/// Broker names may differ on purpose. Between electable replicas, a failover changes the value.
+void compare_setting(const cluster_report& cluster, const std::string& key,
+                     std::vector<symptom>& found) {
+  std::map<std::string, setting_holders> by_broker, by_cluster;
+  std::set<std::string> with_elections;
+  for (const auto& one : cluster.brokers) {
+    const auto& running = cluster.settings_of(one.broker);
+    const auto value = setting_in(running, key);
+    if (!value
+        || (key.starts_with("broker.") && setting_in(running, "broker.brokerRole") == "SLAVE"))
+      continue;
+    const auto& name = one.broker.name.value;
+    by_broker[name][*value].insert(one.broker.address);
+    if (is_master(one)) by_cluster[one.broker.cluster.value][*value].insert(name);
+    if (one.status && !one.status->controllers.empty()) with_elections.insert(name);
+  }
+  const auto report = [&](bool is_risk, const std::string& who, const setting_holders& values) {
+    if (values.size() > 1)
+      found.push_back(
+        {is_risk ? symptom::weight::risk : note,
+         who + " differ in " + key + ": " + holders_text(values),
+         "Give them one value, in cluster.json of cafmq cluster init or in their files.",
+         {},
+         is_risk ? health_state::disagreement : health_state::other});
+  };
+  for (const auto& [name, values] : by_broker)
+    report(with_elections.contains(name), "the replicas of broker " + name, values);
+  for (const auto& [name, values] : by_cluster)
+    report(false, "the brokers of cluster " + name, values);
+}
+
 } // namespace
 
 std::vector<symptom> review_for_production(const settings& node, bool is_clock_synchronized) {
@@ -72,6 +119,11 @@ std::vector<symptom> review_for_production(const cluster_report& cluster) {
   std::vector<symptom> found;
   for (const auto& [address, known] : cluster.settings)
     review_broker(reviewed_part_of(known), found);
+  for (const char* key :
+       {"store.fileReservedTime", "store.deadLetterReservedTime",
+        "store.tieredStoreFileReservedTime", "store.cleanFileForciblyEnable", "store.flushDiskType",
+        "broker.brokerRole", "broker.minInSyncReplicas", "broker.allAckInSyncStateSet"})
+    compare_setting(cluster, key, found);
   return found;
 }
 

@@ -12,7 +12,8 @@ namespace cafmq::program {
 
 /// `is_clock_synchronized`: as the kernel of the node's machine says.
 std::vector<symptom> review_for_production(const settings& node, bool is_clock_synchronized);
-/// By the settings of the running masters.
+/// By the settings of the running replicas. It also reports differences in retention and
+/// durability.
 std::vector<symptom> review_for_production(const cluster_report& cluster);
 
 } // namespace cafmq::program

@@ -156,18 +156,6 @@ bool await_registrations(const local_cluster& cluster, const registrations& befo
   return true;
 }
 
-/// Official clients use a former master until their next route poll. Without any, it does not wait.
-void await_new_routes(admin& cluster, const broker_info& broker) {
-  const auto deadline = std::chrono::steady_clock::now() + forwarding_limit;
-  for (; std::chrono::steady_clock::now() < deadline;
-       std::this_thread::sleep_for(restart_look_interval)) {
-    const auto status = cluster.status(broker); // the name servers may not list it just now
-    if (status && status.value().replication.duty == broker_duty::pausing) continue;
-    const auto said = cluster.access(broker, {tunnel_probe_code});
-    if (!said || said.value().remark != tunnel_probe_forwarding) return;
-  }
-}
-
 /// A master that can hand over does. Where no slave is in sync, it is restarted all the same: its
 /// clients wait for it.
 void hand_over(admin& cluster, const found_broker& member) {
@@ -224,6 +212,17 @@ node_result restart(const local_cluster& cluster, const trial_node& one) {
 }
 
 } // namespace
+
+void await_new_routes(admin& cluster, const broker_info& broker) {
+  const auto deadline = std::chrono::steady_clock::now() + forwarding_limit;
+  for (; std::chrono::steady_clock::now() < deadline;
+       std::this_thread::sleep_for(restart_look_interval)) {
+    const auto status = cluster.status(broker); // the name servers may not list it just now
+    if (status && status.value().replication.duty == broker_duty::pausing) continue;
+    const auto said = cluster.access(broker, {tunnel_probe_code});
+    if (!said || said.value().remark != tunnel_probe_forwarding) return;
+  }
+}
 
 std::vector<node_result> restart_in_turn(local_cluster& cluster, const std::string& folder) {
   auto nodes = cluster.nodes_of(folder);

@@ -1,0 +1,99 @@
+#include "runtime/cli/deployment/cluster_changes_text.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "config/config_show.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+std::string nodes_only_in(const site_layouts& one, const site_layouts& other, const char* heading) {
+  const auto others = nodes_in(other);
+  std::string text;
+  for (const auto& id : nodes_in(one))
+    if (std::ranges::count(others, id) == 0)
+      text.append(text.empty() ? heading : ", ").append(id.text());
+  return text.empty() ? text : text + "\n";
+}
+
+bool has_broker_name(const site_layouts& sites, const std::string& name) {
+  return std::ranges::count(sites.first.brokers, name, &layout_broker::name) > 0;
+}
+
+void note_uninherited(const cluster_file& file, const site_layouts& before,
+                      const std::string& added, std::ostream& out) {
+  for (const auto& [selector, keys] : file.settings) {
+    const auto own = file.settings.find({selector.host, added});
+    for (const auto& [key, value] : keys)
+      if (has_broker_name(before, selector.node)
+          && (own == file.settings.end() || !own->second.contains(key)))
+        out << "note: " << added << " does not get " << key << ", an override of "
+            << selector.text() << ".\n";
+  }
+}
+
+} // namespace
+
+std::string changed_settings_text(const std::vector<machine_file>& before,
+                                  const std::vector<machine_file>& after) {
+  std::map<std::string, std::string> nodes_by_change;
+  const auto describe = [](const std::string& key, const file_setting& from,
+                           const file_setting& to) {
+    const auto shown = [&](const file_setting& value) -> std::string {
+      return !value.is_set()                                ? "not set"
+             : is_secret_key(key.substr(key.find('.') + 1)) ? "***"
+                                                            : value.json;
+    };
+    return key + ": " + shown(from) + " -> " + shown(to);
+  };
+  for (const auto& one : after) {
+    const auto old = std::ranges::find(before, one.id, &machine_file::id);
+    if (old == before.end()) continue;
+    auto former = keys_in(old->text);
+    for (const auto& [key, value] : changed_keys(former, keys_in(one.text)))
+      nodes_by_change[describe(key, former[key], value)] += " " + one.id.text();
+  }
+  std::ostringstream out;
+  if (!nodes_by_change.empty()) out << "Changed settings:\n";
+  for (const auto& [change, nodes] : nodes_by_change)
+    out << "  " << change << "\n    in" << nodes << "\n";
+  return out.str();
+}
+
+std::string changed_layout_text(const cluster_file& file, const site_layouts& before,
+                                const site_layouts& after, const layout_request& options) {
+  std::ostringstream out;
+  if (before.first.machines.empty())
+    out << file.path << " describes the cluster. To change it, edit it and repeat the command.\n";
+  else
+    out << nodes_only_in(after, before, "Added nodes: ")
+        << nodes_only_in(before, after, "Removed nodes: ");
+  for (const auto& one : after.first.brokers)
+    if (!has_broker_name(before, one.name))
+      note_uninherited(file, before, one.name, out);
+    else if (!options.brokers.empty() && std::ranges::count(options.brokers, one.name) == 0)
+      out << "note: " << one.name
+          << " stays, because --brokers only adds names. To remove it, delete it from " << file.path
+          << ".\n";
+  for (const auto& one : before.first.brokers)
+    if (!has_broker_name(after, one.name))
+      out << "Before you install, run cafmq cluster drain " << one.name
+          << ", and stop its replicas. Their stores are kept.\n";
+  if (!before.second.machines.empty() && after.second.machines.empty())
+    out << "Before you stop site " << before.second.site << ", site " << before.first.site
+        << " must be the active one.\n";
+  if (const auto& tier = after.first.tier; tier != before.first.tier) {
+    if (!before.first.tier.empty())
+      out << "note: the tier has changed, and no object is moved. See docs/storage.md.\n";
+    if (tier.starts_with("s3://") && tier.find("credentials") == std::string::npos)
+      out << "note: brokers need credentials for the tier. Append ?credentials=FILE to it, or see "
+             "docs/storage.md.\n";
+  }
+  if (options.is_rebuild)
+    out << "These folders are for empty machines. Those of the former cluster refuse them.\n";
+  return out.str();
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,113 @@
+#include "runtime/cli/deployment/systemd_unit.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <grp.h>
+#include <iomanip>
+#include <pwd.h>
+#include <spawn.h>
+#include <sstream>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "config/tier_options.hpp"
+#include "runtime/cli/command.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* service_user_name = "cafmq";
+constexpr const char* service_directory = "/var/lib/cafmq";
+
+int exit_code_of(pid_t child) {
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0)
+    if (errno != EINTR) return errno;
+  return WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+}
+
+/// 0, or an errno. A node creates what it writes, so for a missing path its parent counts.
+int access_as_service(fs::path path, int mode) {
+  const auto [user, group] = service_user();
+  const pid_t child = ::fork();
+  if (child != 0) return child < 0 ? errno : exit_code_of(child);
+  if (::initgroups(service_user_name, group) != 0 || ::setgid(group) != 0 || ::setuid(user) != 0)
+    ::_exit(errno);
+  for (; ::access(path.c_str(), mode) != 0; path = path.parent_path())
+    if (errno != ENOENT || mode != W_OK) ::_exit(errno);
+  ::_exit(0);
+}
+
+} // namespace
+
+bool systemctl(std::vector<std::string> words) {
+  words.insert(words.begin(), "systemctl");
+  std::vector<char*> arguments(words.size() + 1);
+  std::ranges::transform(words, arguments.begin(), [](std::string& one) { return one.data(); });
+  pid_t child = 0;
+  if (const int error =
+        ::posix_spawnp(&child, arguments[0], nullptr, nullptr, arguments.data(), environ))
+    throw command_failed(exit_code::failed,
+                         std::string{"cannot run systemctl: "} + std::strerror(error));
+  return exit_code_of(child) == 0;
+}
+
+security_folder::owner service_user() {
+  const auto* found = ::getpwnam(service_user_name);
+  if (found == nullptr)
+    throw command_failed(exit_code::wrong_use,
+                         "there is no user cafmq; run the script install of this machine's folder");
+  return {found->pw_uid, found->pw_gid};
+}
+
+std::string unusable_paths(const settings& node, const std::string& file) {
+  std::ostringstream lines;
+  const auto need = [&](int mode, const char* key, const std::string& path) {
+    const auto& own = node.node.cluster_tls;
+    if (path.empty() || path == own.cert_path || path == own.key_path
+        || path == own.trust_cert_path)
+      return;
+    if (const int error = access_as_service(fs::path{service_directory} / path, mode))
+      lines << file << ": " << key << ": the user cafmq cannot "
+            << (mode == W_OK ? "write " : "read ") << path << ": " << std::strerror(error) << "\n";
+  };
+  need(W_OK, "node.logFile", node.node.log_file);
+  need(R_OK, "node.tlsServerCertPath", node.node.tls_server_cert_path);
+  need(R_OK, "node.tlsServerKeyPath", node.node.tls_server_key_path);
+  need(R_OK, "node.tlsServerTrustCertPath", node.node.tls_server_trust_cert_path);
+  need(R_OK, "console.usersFile", node.console.users_file);
+  need(W_OK, "namesrv.kvConfigPath", node.name_server.kv_config_path);
+  need(W_OK, "controller.controllerStorePath", node.controller.controller_store_path);
+  need(R_OK, "broker.plainAclFile", node.broker.plain_acl_file);
+  need(W_OK, "store.storePathRootDir", node.broker.store.store_path_root_dir);
+  if (const auto& tier = node.broker.store.tiered_store_file_path; !tier.starts_with("s3://"))
+    need(W_OK, "store.tieredStoreFilePath", tier);
+  else if (const auto url = parse_tier_url(tier))
+    need(R_OK, "store.tieredStoreFilePath", url->options.credentials_file);
+  return lines.str();
+}
+
+void require_mounts(const std::string& service, const settings& node) {
+  const auto store = fs::path{service_directory}
+                     / (node.has("broker") ? node.broker.store.store_path_root_dir
+                                           : node.controller.controller_store_path);
+  std::string path;
+  for (const char one : fs::weakly_canonical(store).string())
+    path.append(one == '%' ? 2 : 1, one); // a single one begins a specifier
+  std::ostringstream text;
+  text << "# Written by cafmq cluster rollout.\n[Unit]\nRequiresMountsFor=" << std::quoted(path)
+       << "\n";
+  const auto file =
+    fs::path{"/etc/systemd/system"} / (service + ".service.d") / "cafmq-mounts.conf";
+  if (fs::exists(file) && read_file(file) == text.str()) return;
+  fs::create_directories(file.parent_path());
+  security_folder{installed_config_folder, {}, std::nullopt}.write(
+    file, text.str(), security_folder::secrecy::readable);
+  systemctl({"daemon-reload"});
+}
+
+} // namespace cafmq::program

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "config/settings.hpp"
+#include "runtime/cli/security/security_folder.hpp"
+
+namespace cafmq::program {
+
+// The systemd services of this machine's nodes. These functions need root, and throw
+// command_failed.
+
+inline constexpr const char* installed_config_folder = "/etc/cafmq";
+
+/// Runs systemctl, and returns whether it has succeeded.
+bool systemctl(std::vector<std::string> words);
+
+/// The user that runs the nodes.
+security_folder::owner service_user();
+
+/// The files and folders of `node` that this user cannot use, a line each. It skips the cluster's
+/// own certificates, which are installed for that user. Call it before other threads start.
+std::string unusable_paths(const settings& node, const std::string& file);
+
+/// Makes the service wait for the file system of its store.
+void require_mounts(const std::string& service, const settings& node);
+
+} // namespace cafmq::program
