@@ -378,10 +378,9 @@ const names other_commands{
   "dead-letter export", "transaction list", "transaction show", "cluster show",
   // They act on processes, as the explorer does with all kinds of consumer.
   "cluster forget", "cluster promote", "site promote", "cluster controller", "cluster start",
-  "cluster restart", "cluster stop",
+  "cluster restart", "cluster rollout", "cluster stop",
   // It only writes files.
   "cluster init",
-  "cluster rollout",
   // One makes the kinds, one needs a group without consumers, and the others store ordinary
   // messages.
   "group set", "group delete", "transaction resolve", "key put", "key delete"};
