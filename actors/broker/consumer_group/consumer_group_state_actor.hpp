@@ -6,24 +6,19 @@
 #include <caf/typed_response_promise.hpp>
 #include <deque>
 #include <functional>
-#include <list>
 #include <map>
 #include <optional>
 #include <set>
 #include <variant>
 #include <vector>
 
-#include "actors/broker/consumer_group/broadcast_readers.hpp"
 #include "actors/broker/consumer_group/cluster_queues.hpp"
 #include "actors/broker/consumer_group/commit_round.hpp"
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
-#include "actors/broker/consumer_group/former_owners.hpp"
-#include "actors/broker/consumer_group/group_membership.hpp"
 #include "actors/broker/consumer_group/lite_queue.hpp"
 #include "actors/broker/consumer_group/lite_subscriptions.hpp"
-#include "actors/broker/consumer_group/offset_table.hpp"
-#include "actors/broker/consumer_group/ownership_table.hpp"
 #include "actors/broker/consumer_group/popped_queue.hpp"
+#include "actors/broker/consumer_group/progress_machine.hpp"
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "actors/broker/consumer_group/unsaved_pops.hpp"
 #include "actors/broker/group_messages.hpp"
@@ -45,6 +40,11 @@ struct save_popped_soon {}; ///< what is popped, to the metadata store
 struct end_last_pops {      ///< of a member that has died, whose end can overtake them
   client_id client;
 };
+struct confirm_again { ///< too few replicas had these grants
+  std::uint64_t waiter = 0;
+  progress_machine::grant_number grants = 0;
+  caf::actor_clock::time_point since{};
+};
 struct look_at_popped { ///< some deliveries in this topic, or waits for messages, are over
   topic_name topic;
   caf::actor_clock::time_point at;
@@ -60,6 +60,7 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_commit_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_last_pops)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::confirm_again)
 
 namespace cafmq::consumers {
 
@@ -69,13 +70,16 @@ using inbox =
                   void(look_at_popped), void(end_last_pops), queue_claimed(claim_queue),
                   chosen_queues(choose_queues), lite_topics_synced(sync_lite_topics),
                   popped_lite(pop_lite), unfinished_messages(get_unfinished), void(prepare_lane),
-                  void(member_forwarded), void(read_policy_changed),
-                  popped_settled(reclaim_popped)>;
+                  void(member_forwarded), void(read_policy_changed), popped_settled(reclaim_popped),
+                  void(confirm_again)>;
 
-/// An operator waits until the group has been moved in these queues.
-struct group_reset {
-  std::set<local_queue> open;
-  caf::typed_response_promise<offsets_committed> promise;
+using log_waiter = std::function<void(const caf::error&)>;
+
+/// Requests that have no response yet.
+struct waiting_requests {
+  std::map<reset_table::ticket, log_waiter> for_reset;
+  std::map<std::uint64_t, log_waiter> for_log;
+  std::uint64_t last_number = 0;
 };
 
 /// Of a lite group, as of its last request.
@@ -143,7 +147,7 @@ struct popped_state {
   rate_meter redelivered;
 };
 
-/// The inside of a consumer group actor. consumer_group_actor.cpp has members, queues and offsets,
+/// The inside of a consumer group actor. Its `machine` has members, queues and offsets,
 /// group_pops_actor.cpp messages that are given out one by one, group_views_actor.cpp what is shown
 /// of all that, group_resets_actor.cpp what operators change, group_lite_actor.cpp lite topics.
 struct consumer_group_state {
@@ -152,48 +156,22 @@ struct consumer_group_state {
   consumer_group_parts parts;
   broker_name broker;
   std::chrono::milliseconds heartbeat{0}; ///< what members are asked for
-  std::chrono::milliseconds lock_time{0}; ///< rebalanceLockMaxLiveTime
   request_mode default_mode;
   bool notifies_members = true; ///< as the settings were at the last heartbeat
-  group_membership membership;
+  progress_machine machine;
   cluster_queues queues;
-  ownership_table owners;
-  former_owners former;
-  std::vector<queue_owner> saved_owners; ///< as the metadata store knows them
-  bool is_deserted = false;    ///< its last members did not say goodbye: they may still be at work
-  std::set<client_id> resumed; ///< since a lossy takeover: they go on at the stored offsets
-  broadcast_readers resumed_readers; ///< the same for broadcasting members
-  broadcast_readers restarted;       ///< they have begun in a recreated topic; saved as its owners
-  offset_table offsets;
   progress_table progress;
   /// Who joined members, monitored while one of them is in, or was replaced and still lives.
   std::map<caf::actor_addr, group_membership::process> tickets;
   std::map<group_membership::process, group_member_handle> processes;
-  std::set<group_membership::process> forwarded; ///< have sent `member_forwarded`
   group_membership::process next_ticket = 1;
   bool is_rebalance_due = false; ///< a reminder is under way; likewise the next two
   bool is_save_due = false;
   caf::actor_clock::time_point unsaved_since{};
   std::optional<ownership_table::time_point> overdue_check;
-  std::map<local_queue, queue_offset> resets; ///< where to go on, once the queue is free
-  std::list<group_reset> waiting_resets;
-  std::list<group_reset> unconfirmed_resets;    ///< the log is asked for them
-  std::set<local_queue> reset_queues;           ///< all that an operator has moved
-  std::set<local_queue> unowned_resets;         ///< those that nobody has had since
-  std::optional<wall_time_ms> resets_inherited; ///< when it took some over from a former master
-  std::set<client_id> joined_since_reset;
-  /// The last commit in a reset queue, if it came from a connection that has not joined.
-  struct early_commit {
-    caf::actor_addr sender;
-    queue_position replaced;
-    queue_offset offset;
-  };
-  std::map<local_queue, early_commit> early_commits;
-  std::vector<skipped_range> skipped; ///< that the broker does not know yet
+  waiting_requests waiters;
   popped_state pops;
   std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of pops
-  /// Of a lane: the topics whose messages the broker takes for the parent, and since when.
-  std::map<topic_name, caf::actor_clock::time_point> handed_over;
   commit_round round;
   /// Those who look at the group, and wait for the members' commits.
   std::vector<std::function<void(const group_description&)>> onlookers;
@@ -201,22 +179,14 @@ struct consumer_group_state {
 
 using pointer = inbox::stateful_pointer<consumer_group_state>;
 
-/// Whether the log still holds an earlier topic of this name.
-inline bool was_deleted(const consumer_group_state& state, const topic_name& topic) {
-  return state.parts.was_deleted && state.parts.was_deleted(topic);
-}
-
-inline queue_offset first_local(const consumer_group_state& state, const local_queue& queue) {
-  const auto min = state.parts.bounds(queue).min;
-  return min.value <= 0 && state.parts.first_local ? state.parts.first_local(queue) : min;
-}
-
 inline std::int64_t log_epoch_of(const consumer_group_state& state) {
   return state.parts.past.epoch ? state.parts.past.epoch() : 0;
 }
 
 void schedule_rebalance(pointer self);
-/// Whenever a queue may have another owner than before, or may be locked.
-void tell(pointer self, const ownership_table::news& news);
+/// Sees to it that overdue queues are taken in time.
+void watch_deadline(pointer self);
+/// Follows each event of the machine.
+void apply_effects(pointer self);
 
 } // namespace cafmq::consumers

@@ -66,6 +66,13 @@ void former_owners::end_locks(const client_id& client) {
   std::erase_if(locks_, [&](const auto& one) { return one.second.client == client; });
 }
 
+std::map<local_queue, client_id> former_owners::locks(time_point now) const {
+  std::map<local_queue, client_id> result;
+  for (const auto& [queue, lock] : locks_)
+    if (now < lock.until) result.emplace(queue, lock.client);
+  return result;
+}
+
 std::vector<queue_owner> former_owners::waiting() const {
   std::vector<queue_owner> result;
   for (const auto& [queue, owner] : queues_)

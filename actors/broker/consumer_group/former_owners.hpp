@@ -48,6 +48,8 @@ public:
   void end_lock(const local_queue& queue, const client_id& client);
   /// The client has left.
   void end_locks(const client_id& client);
+  /// Those that have neither ended nor expired.
+  std::map<local_queue, client_id> locks(time_point now) const;
 
   /// All that are not given back yet, sorted.
   std::vector<queue_owner> waiting() const;

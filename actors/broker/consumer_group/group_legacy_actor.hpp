@@ -18,15 +18,7 @@ void tell_offsets(pointer self);
 /// Likewise who has the queues, and which were reset while their consumer was away.
 void tell_owners(pointer self);
 
-/// The queues of former members wait for them, each for a limited time.
-void await_former_owners(pointer self, const broker_config& config);
 /// What the group has done at another member, while this one seemed dead.
 void merge(pointer self, const merge_progress& theirs);
-
-/// The group has no offset in this queue yet, and begins here.
-void note_start(consumer_group_state& state, const local_queue& queue, queue_offset start);
-/// It goes on at `end` without having consumed the messages from `from` on.
-void note_skipped(consumer_group_state& state, const local_queue& queue, queue_offset from,
-                  queue_offset end);
 
 } // namespace cafmq::consumers

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
@@ -53,7 +54,7 @@ void tell_displaced(popped_state& pops) {
 lite_queue restore(pointer self, const local_queue& queue) {
   auto& state = self->state;
   std::vector<pop_progress> saved;
-  if (state.offsets.find(queue).offset != no_offset)
+  if (state.machine.offsets().find(queue).offset != no_offset)
     for (const auto& one : state.parts.popped)
       if (one.queue.id == queue.id && one.queue != queue && stored_queue_of(one.queue) == queue)
         saved.push_back(one);
@@ -101,9 +102,11 @@ caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& 
   use_parent(self, request.topic);
   forget_popped(self, request.topic, request.queues);
   const bool seeks = request.start != lite_start::last;
+  bool sets_start = seeks;
   // Opening fixes where a new group starts, so it gets what is sent from now on.
   for (local_queue queue{request.topic, {0}}; queue.id.value < request.queues; ++queue.id.value) {
     auto* of = open_popped(self, queue, consume_from::last_offset, true);
+    sets_start = sets_start || state.machine.has_unconfirmed_start(queue);
     if (seeks && of == nullptr)
       return make_error(errc::system_busy,
                         "group " + request.group.value + " is being moved; try again");
@@ -121,6 +124,7 @@ caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& 
   }
   tell_displaced(state.pops);
   serve_pops(self, request.topic);
+  if (sets_start) return respond_when_granted(self, [] { return lite_topics_synced{}; });
   return lite_topics_synced{};
 }
 

@@ -5,14 +5,13 @@
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
+#include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/pop_memory_actor.hpp"
 #include "actors/broker/consumer_group/pop_selection_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
-#include "actors/broker/metadata_messages.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/rules/start_position.hpp"
-#include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 #include "messages/short_epoch.hpp"
@@ -70,9 +69,7 @@ void open_for(pointer self, const std::deque<popped_state::waiting_pop>& waiting
     open_popped(self, {lite.retries, id}, last.from, true);
 }
 
-/// New messages of these queues are read once the log has recorded that they are popped, or has
-/// failed to: consumers go on without replicas and on a full disk. They do not at a master without
-/// a lease, which may be replaced already.
+/// New messages of these queues are read once the log has recorded that they are popped.
 void record_opened(pointer self, const topic_name& topic) {
   std::vector<std::pair<local_queue, std::uint64_t>> opened;
   for (const auto& [queue, of] : queues_in(self->state.pops, topic))
@@ -82,26 +79,18 @@ void record_opened(pointer self, const topic_name& topic) {
     }
   if (opened.empty()) return;
   self->state.pops.is_unsaved = true;
-  save_pops(self);
-  const auto resume = [=](const caf::error& why) {
-    const auto& is_copy = self->state.parts.past.is_copy;
-    const bool lacks_lease =
-      why && (code_of(why) == errc::is_slave || code_of(why) == errc::outcome_unknown)
-      && !(is_copy && is_copy());
+  await_grants(self, [=](const caf::error& why) {
     auto& queues = self->state.pops.queues;
     for (const auto& [queue, number] : opened)
       if (const auto of = queues.find(queue); of != queues.end() && of->second.number == number) {
         of->second.reads = popped_state::reading::nothing;
-        if (lacks_lease) of->second.unsaved.record_again();
+        if (why) of->second.unsaved.record_again();
       }
-    if (!lacks_lease) return serve_pops(self, topic);
+    if (!why) return serve_pops(self, topic);
     refuse_pops(self, topic,
                 make_error(errc::service_not_available,
                            "this broker may no longer be the master; try again"));
-  };
-  make_request(self, caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
-               caf::infinite, confirm_metadata{})
-    .then([=](const send_receipt&) { resume({}); }, resume);
+  });
 }
 
 // -- dead letters ---------------------------------------------------------------------------------
@@ -388,9 +377,9 @@ namespace {
 
 /// Whether an offset of that time still means the same message, and nobody else has the queue.
 bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
-  const auto owner = state.owners.owner_of(receipt.queue);
+  const auto owner = state.machine.owners().owner_of(receipt.queue);
   if (!owner.client.value.empty() && owner != popping_members()) return false;
-  const auto now = state.offsets.find(receipt.queue).history;
+  const auto now = state.machine.offsets().find(receipt.queue).history;
   const auto created = receipt.history.topic_created;
   if (created != 0 && now.topic_created != 0 && created != now.topic_created) return false;
   const auto& past = state.parts.past;
@@ -409,10 +398,10 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
   if (!is_sound(self->state, receipt)) return false;
   // It was never popped here. Only a pop says whether the group begins at the end.
   if (const auto& state = self->state;
-      state.offsets.find(receipt.queue).offset == no_offset
+      state.machine.offsets().find(receipt.queue).offset == no_offset
       && (receipt.queue.topic.value.starts_with(light_prefix)
           || (!state.pops.queues.contains(receipt.queue)
-              && !is_young_queue(first_local(state, receipt.queue)))))
+              && !is_young_queue(state.machine.facts().first_local(receipt.queue)))))
     return false;
   const auto& parent = request.lite_parent;
   const bool is_lite =

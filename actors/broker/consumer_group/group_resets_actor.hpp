@@ -6,15 +6,12 @@ namespace cafmq::consumers {
 
 /// An operator moves the group. Queues that members have are asked back first.
 caf::result<offsets_committed> reset(pointer self, const reset_offsets& request);
+/// All queues of that reset have been moved.
+void confirm_reset(pointer self, reset_table::ticket ticket);
 
-/// The actor ends, so it responds to those that are not confirmed yet.
-void abandon_resets(pointer self);
-
-/// Nobody is to get these queues before they are where the operator wants them.
-void keep_from_members(const consumer_group_state& state,
-                       std::map<local_queue, group_member>& wanted);
-
-/// Queues may be free now. True when some were moved, and can be shared out.
-bool move_free_queues(pointer self);
+/// The topic was deleted. Its queues are shared out anew once their owners have given them back.
+void forget(pointer self, const topic_name& topic);
+/// An operator drops the group's progress in a topic. Error: as for `check_removal`.
+caf::result<offsets_committed> remove_topic(pointer self, const topic_name& topic);
 
 } // namespace cafmq::consumers

@@ -29,12 +29,12 @@ bool is_silent(pointer self, const group_member& who, std::chrono::nanoseconds s
 
 void add_members(pointer self, group_description& group) {
   const auto& state = self->state;
-  for (const auto& [client, member] : state.membership.members()) {
+  for (const auto& [client, member] : state.machine.membership().members()) {
     const group_member who{client, member.sender};
     const auto silence = self->clock().now() - member.last_heard;
-    group.members.push_back({client, state.owners.assignment_of(who).queues,
+    group.members.push_back({client, state.machine.owners().assignment_of(who).queues,
                              std::chrono::duration_cast<std::chrono::milliseconds>(silence).count(),
-                             state.membership.wishes().of(client)});
+                             state.machine.membership().wishes().of(client)});
     if (is_silent(self, who, silence)) ++group.summary.silent_members;
   }
   group.summary.members = static_cast<std::int32_t>(group.members.size());
@@ -56,11 +56,11 @@ void add_queues_with_messages(const consumer_group_state& state, const topic_nam
 /// Those that the group shares, and those of the topics in which it has an offset. None of a
 /// broadcasting group: its members keep their offsets themselves.
 std::set<local_queue> queues_of(const consumer_group_state& state) {
-  if (state.membership.model() == message_model::broadcasting) return {};
+  if (state.machine.membership().model() == message_model::broadcasting) return {};
   const auto local = state.queues.local();
   std::set<local_queue> queues{local.begin(), local.end()};
   std::set<topic_name> unwatched;
-  for (const auto& [queue, progress] : state.offsets.all()) {
+  for (const auto& [queue, progress] : state.machine.offsets().all()) {
     if (is_dead_letter_topic(queue.topic)) continue; // only noted as sent again
     queues.insert(queue);
     if (!state.queues.knows(queue.topic)) unwatched.insert(queue.topic);
@@ -73,7 +73,7 @@ std::set<local_queue> queues_of(const consumer_group_state& state) {
 /// Unacknowledged pops outlive their segment, so for this group the queue begins with them.
 queue_bounds bounds_for_group(const consumer_group_state& state, const local_queue& queue) {
   auto bounds = state.parts.bounds(queue);
-  const auto committed = state.offsets.find(queue).offset;
+  const auto committed = state.machine.offsets().find(queue).offset;
   if (committed == no_offset || committed >= bounds.min) return bounds;
   const auto& saved = state.parts.popped;
   pop_progress popped;
@@ -95,9 +95,9 @@ queue_bounds bounds_for_group(const consumer_group_state& state, const local_que
 void add_queues(const consumer_group_state& state, group_description& group) {
   for (const auto& queue : queues_of(state)) {
     const auto bounds = bounds_for_group(state, queue);
-    group.queues.push_back({queue, state.owners.owner_of(queue).client,
-                            state.offsets.find(queue).offset, bounds.max, bounds.min});
-    group.queues.back().is_locked = state.owners.is_locked(queue);
+    group.queues.push_back({queue, state.machine.owners().owner_of(queue).client,
+                            state.machine.offsets().find(queue).offset, bounds.max, bounds.min});
+    group.queues.back().is_locked = state.machine.owners().is_locked(queue);
     // What former members had got is ready again.
     if (state.parts.given && !group.members.empty())
       group.queues.back().given = state.parts.given(queue);
@@ -109,13 +109,13 @@ group_description snapshot(pointer self) {
   const auto& state = self->state;
   group_description group;
   group.summary.group = state.parts.group;
-  group.summary.model = state.membership.model();
+  group.summary.model = state.machine.membership().model();
   group.summary.subscription_sets =
-    static_cast<std::int32_t>(std::max<std::size_t>(state.membership.wishes().size(), 1));
-  for (const auto& [topic, subscription] : state.membership.subscriptions())
+    static_cast<std::int32_t>(std::max<std::size_t>(state.machine.membership().wishes().size(), 1));
+  for (const auto& [topic, subscription] : state.machine.membership().subscriptions())
     if (!is_retry_topic(topic)) group.summary.subscriptions.push_back(subscription);
   group.reads_retries =
-    state.membership.subscriptions().contains(retry_topic_of(state.parts.group));
+    state.machine.membership().subscriptions().contains(retry_topic_of(state.parts.group));
   add_members(self, group);
   add_queues(state, group);
   return group;
@@ -153,15 +153,15 @@ std::vector<group_member> members_behind(const consumer_group_state& state) {
   auto has_free_queue = false;
   for (const auto& queue : queues_of(state)) {
     const auto bounds = state.parts.bounds(queue);
-    if (bounds.max <= std::max(state.offsets.find(queue).offset, bounds.min)) continue;
-    auto owner = state.owners.owner_of(queue);
+    if (bounds.max <= std::max(state.machine.offsets().find(queue).offset, bounds.min)) continue;
+    auto owner = state.machine.owners().owner_of(queue);
     if (owner.process != 0)
       behind.insert(std::move(owner));
     else
       has_free_queue = true;
   }
   // Nobody says who consumes a free queue: any member whose program names its queues may.
-  for (const auto& [client, member] : state.membership.members())
+  for (const auto& [client, member] : state.machine.membership().members())
     if (member.sharing.strategy == popping_strategy)
       behind.erase({client, member.sender}); // it never commits
     else if (has_free_queue && !takes_part(member.sharing))
@@ -174,8 +174,8 @@ void ask_for_commits(pointer self) {
   auto asked = state.round.begin(members_behind(state), self->clock().now());
   if (asked.empty()) return;
   for (const auto& who : asked) {
-    const auto member = state.membership.members().find(who.client);
-    if (member != state.membership.members().end()
+    const auto member = state.machine.membership().members().find(who.client);
+    if (member != state.machine.membership().members().end()
         && member->second.sharing.strategy == choosing_strategy)
       state.round.excuse(who); // RocketMQ's protocol has no request for a commit
     else if (auto to = state.processes.find(who.process); to != state.processes.end())
@@ -197,7 +197,7 @@ unfinished_messages unfinished_before(const consumer_group_state& state, const l
                                       queue_offset end) {
   if (end.value <= 0) return {};
   const auto bounds = bounds_for_group(state, queue);
-  if (std::min(std::max(state.offsets.find(queue).offset, bounds.min), bounds.max) >= end)
+  if (std::min(std::max(state.machine.offsets().find(queue).offset, bounds.min), bounds.max) >= end)
     return {};
   const auto open = state.pops.queues.find(queue);
   const auto* whole = open == state.pops.queues.end() ? nullptr : open->second.whole();
@@ -253,7 +253,7 @@ committed_offsets offsets_in(pointer self, const std::vector<local_queue>& queue
   commit_pops(self);
   committed_offsets result;
   for (const auto& queue : queues)
-    result.positions.push_back(self->state.offsets.position_of(queue));
+    result.positions.push_back(self->state.machine.offsets().position_of(queue));
   return result;
 }
 

@@ -54,6 +54,14 @@ offset_table::progress offset_table::find(const local_queue& queue) const {
   return known == offsets_.end() ? progress{} : known->second;
 }
 
+std::vector<queue_position> offset_table::positions() const {
+  std::vector<queue_position> result;
+  result.reserve(offsets_.size());
+  for (const auto& [queue, at] : offsets_)
+    result.push_back({queue, at.offset, at.history});
+  return result;
+}
+
 std::vector<queue_position> offset_table::take_changes() {
   std::vector<queue_position> result;
   result.reserve(changed_.size());

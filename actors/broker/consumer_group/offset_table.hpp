@@ -51,6 +51,7 @@ public:
     const auto [offset, history] = find(queue);
     return {queue, offset, history};
   }
+  std::vector<queue_position> positions() const;
 
   bool has_changes() const { return !changed_.empty(); }
   /// What changed since the last call, each once.

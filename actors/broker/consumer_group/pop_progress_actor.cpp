@@ -35,16 +35,17 @@ void commit_queues(pointer self, bool is_saving) {
     self->state.pops.is_unsaved = true;
     if (!is_saving && of.lite() != nullptr) continue;
     of.is_changed = false;
-    commit_popped(self, queue, of.content().committed(), of.content().history());
+    self->state.machine.commit_popped({queue, of.content().committed(), of.content().history()});
   }
+  apply_effects(self);
 }
 
 /// The queue is free for other members.
 void give_back(pointer self, const local_queue& queue) {
   auto& state = self->state;
-  if (state.pops.queues.erase(queue) > 0)
-    tell(self, state.owners.release(popping_members(), {queue}));
+  if (state.pops.queues.erase(queue) > 0) state.machine.end_claim(popping_members(), queue);
   state.pops.is_unsaved = true;
+  apply_effects(self);
   save_soon(self);
   schedule_rebalance(self);
 }
@@ -94,16 +95,16 @@ void keep_popped_queues(pointer self) {
   const auto now = self->clock().now();
   const auto is_popping =
     now - state.pops.last_pop < idle_limit
-    || std::ranges::any_of(state.membership.members(), [](const auto& member) {
+    || std::ranges::any_of(state.machine.membership().members(), [](const auto& member) {
          return member.second.sharing.strategy == popping_strategy;
        });
   std::vector<local_queue> unused;
   for (auto& [queue, of] : state.pops.queues) {
-    const auto owner = state.owners.owner_of(queue);
+    const auto owner = state.machine.owners().owner_of(queue);
     if (of.lite() != nullptr) { // it stays open without members, so that its backlogs expire
       if (!owner.client.value.empty() && owner != popping_members()) unused.push_back(queue);
     } else if (is_popping) {
-      state.owners.claim(popping_members(), queue, now);
+      claim_for_pops(self, queue);
     } else {
       unused.push_back(queue);
     }

@@ -131,7 +131,8 @@ std::optional<popped_messages> answer_without_reading(const consumer_group_state
   }
   for (local_queue queue{wanted.topic, {0}}; queue.id.value < wanted.queues; ++queue.id.value) {
     if (wanted.queue.value >= 0 && queue.id != wanted.queue) continue;
-    if (state.pops.queues.contains(queue) || state.offsets.find(queue).offset != no_offset)
+    if (state.pops.queues.contains(queue)
+        || state.machine.offsets().find(queue).offset != no_offset)
       continue;
     if (const auto bounds = state.parts.bounds(queue); bounds.max > bounds.min)
       return only_count(1);

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
-#include "actors/rules/start_position.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/record.hpp"
@@ -31,21 +29,19 @@ const group_member& popping_members() {
 }
 
 bool claim_for_pops(pointer self, const local_queue& queue) {
-  if (self->state.resets.contains(queue)) return false;
-  const auto claimed = self->state.owners.claim(popping_members(), queue, self->clock().now());
-  if (!claimed.told.empty()) tell(self, claimed.told);
-  return claimed.is_granted;
+  const bool is_granted =
+    self->state.machine.claim_shared(popping_members(), queue, self->clock().now());
+  if (!is_granted) apply_effects(self);
+  return is_granted;
 }
 
 pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from) {
-  const auto committed = state.offsets.find(queue).offset;
+  const auto committed = state.machine.offsets().find(queue).offset;
   auto& last = state.pops.last_since;
   last = std::max(last + 1, state.parts.clock()); // no two are alike
   pop_progress begin{queue, last, last, committed};
   if (committed == no_offset) {
-    begin.next = start_position(from, state.parts.bounds(queue), first_local(state, queue));
-    begin.next = std::max(begin.next, queue_offset{0});
-    note_start(state, queue, begin.next);
+    begin.next = state.machine.choose_start(queue, from);
     return begin;
   }
   for (auto known : state.parts.popped) {
@@ -55,17 +51,6 @@ pop_progress progress_in(consumer_group_state& state, const local_queue& queue, 
     return known;
   }
   return begin;
-}
-
-void commit_popped(pointer self, const local_queue& queue, queue_offset committed,
-                   const queue_history& history) {
-  auto& state = self->state;
-  const auto before = state.offsets.find(queue);
-  // Also at the same offset: its epoch stands for the pops behind it when the queue is opened
-  // again.
-  state.offsets.commit({queue, committed, history.log_epoch != 0 ? history : before.history});
-  if (before.offset == committed) return;
-  state.progress.consumed(queue, before.offset, committed, self->clock().now());
 }
 
 void store_dead_letter(pointer self, const local_queue& queue, const popped_messages& dead,
@@ -103,7 +88,7 @@ pull_messages pull_for_pops(const consumer_group_state& state, const local_queue
           .from = from,
           .count_max = count,
           .filter = {},
-          .history = history.log_epoch != 0 ? history : state.offsets.find(queue).history,
+          .history = history.log_epoch != 0 ? history : state.machine.offsets().find(queue).history,
           .purpose = pull_purpose::other};
 }
 

@@ -17,10 +17,6 @@ bool claim_for_pops(pointer self, const local_queue& queue);
 /// How far the group is, by its offsets and by what was popped there before.
 pop_progress progress_in(consumer_group_state& state, const local_queue& queue, consume_from from);
 
-/// Moves the group's offset to the oldest unfinished message.
-void commit_popped(pointer self, const local_queue& queue, queue_offset committed,
-                   const queue_history& history);
-
 /// Whether this leader of the group has given the message out, so that its pop cannot be lost.
 inline bool is_own_receipt(const consumer_group_state& state, const pop_receipt& receipt) {
   const auto& is_copy = state.parts.past.is_copy;

@@ -1,0 +1,97 @@
+#include "actors/broker/consumer_group/group_log_actor.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/broker/consumer_group/group_legacy_actor.hpp"
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/metadata_messages.hpp"
+#include "actors/rules/confirmation.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::consumers {
+
+namespace {
+
+/// Controllers replace a master that has lost its slaves or its disk in less time, if they can.
+constexpr std::chrono::seconds failover_time{6};
+constexpr std::chrono::milliseconds confirmation_interval{500};
+
+std::uint64_t save_and_add_waiter(pointer self, log_waiter done) {
+  save_pops(self);
+  tell_offsets(self);
+  tell_owners(self);
+  auto& waiters = self->state.waiters;
+  waiters.for_log.emplace(++waiters.last_number, std::move(done));
+  return waiters.last_number;
+}
+
+void finish_waiter(pointer self, std::uint64_t number, const caf::error& why) {
+  if (auto waiter = self->state.waiters.for_log.extract(number)) waiter.mapped()(why);
+}
+
+auto request_confirmation(pointer self) {
+  return make_request(self,
+                      caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
+                      caf::infinite, confirm_metadata{});
+}
+
+} // namespace
+
+void await_stored(pointer self, log_waiter done) {
+  const auto number = save_and_add_waiter(self, std::move(done));
+  const auto finish = [=](const caf::error& why) { finish_waiter(self, number, why); };
+  make_request(self, self->state.parts.metadata_store, caf::infinite, flush_metadata{})
+    .then(
+      [=](const metadata_saved&) {
+        request_confirmation(self).then(
+          [=](const send_receipt& receipt) { finish(refusal_in(receipt)); }, finish);
+      },
+      [=](const caf::error& why) {
+        finish(make_error(errc::io_error,
+                          "group " + self->state.parts.group.value
+                            + " was changed, but a crash would undo that until its offsets are "
+                              "written: "
+                            + sentence(why)));
+      });
+}
+
+void await_grants(pointer self, log_waiter done) {
+  const auto number = save_and_add_waiter(self, std::move(done));
+  retry_grants(self, {number, self->state.machine.last_grant(), self->clock().now()});
+}
+
+void retry_grants(pointer self, const confirm_again& attempt) {
+  const auto grant = [=] {
+    self->state.machine.confirm_grants(attempt.grants);
+    finish_waiter(self, attempt.waiter, {});
+  };
+  request_confirmation(self).then(
+    [=](const send_receipt& receipt) {
+      const bool may_fail_over =
+        self->state.pops.has_successor && self->clock().now() < attempt.since + failover_time;
+      if (!refusal_in(receipt) || !may_fail_over) return grant();
+      self->delayed_send(self, confirmation_interval, attempt);
+    },
+    [=](const caf::error& why) {
+      // A slave that acts for its master cannot write the log at all.
+      const auto& is_copy = self->state.parts.past.is_copy;
+      if (is_copy && is_copy() && !self->state.pops.has_successor) return grant();
+      finish_waiter(
+        self, attempt.waiter,
+        make_error(errc::outcome_unknown, "the state of group " + self->state.parts.group.value
+                                            + " is not confirmed; try again: " + sentence(why)));
+    });
+}
+
+void abandon_waiters(pointer self) {
+  const auto why = make_error(errc::outcome_unknown,
+                              "group " + self->state.parts.group.value
+                                + " has stopped on this broker during the request; repeat it");
+  for (auto* waiters : {&self->state.waiters.for_reset, &self->state.waiters.for_log})
+    for (const auto& [number, done] : std::exchange(*waiters, {}))
+      done(why);
+}
+
+} // namespace cafmq::consumers

@@ -1,0 +1,32 @@
+#pragma once
+
+#include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+
+// Responses that wait for the log. Ordinary commits and acknowledgements do not.
+
+namespace cafmq::consumers {
+
+/// Saves the group, and calls `done` when that is as safe as an acknowledged send. For operators'
+/// changes. Errors: io_error, outcome_unknown.
+void await_stored(pointer self, log_waiter done);
+
+/// The same for locks, start positions and first pops. Consumers continue without replicas and on a
+/// full disk, so these also succeed if the log cannot confirm them and no failover follows.
+/// Error: outcome_unknown, if this replica may no longer be the master.
+void await_grants(pointer self, log_waiter done);
+void retry_grants(pointer self, const confirm_again& attempt);
+
+/// Responds to the current request with `make()` after `await_grants`.
+template <class Make>
+auto respond_when_granted(pointer self, Make make) {
+  auto promise = self->make_response_promise<decltype(make())>();
+  await_grants(self, [promise, make = std::move(make)](const caf::error& why) mutable {
+    why ? promise.deliver(why) : promise.deliver(make());
+  });
+  return promise;
+}
+
+/// The actor ends, so all requests that wait for a reset or for the log fail.
+void abandon_waiters(pointer self);
+
+} // namespace cafmq::consumers

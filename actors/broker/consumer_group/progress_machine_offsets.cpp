@@ -1,0 +1,229 @@
+#include <algorithm>
+#include <string>
+
+#include "actors/broker/consumer_group/progress_machine.hpp"
+#include "actors/rules/start_position.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/errors.hpp"
+#include "messages/names.hpp"
+
+// Commits, start positions and resets.
+
+namespace cafmq {
+
+offset_table::outcome progress_machine::set_offset(const queue_position& position,
+                                                   progress_effects::cause why) {
+  const auto before = offsets_.find(position.queue).offset;
+  const auto outcome = offsets_.commit(position);
+  const auto after = offsets_.find(position.queue).offset;
+  if (after != before || why == progress_effects::cause::reset)
+    effects_.offset_changes.push_back({position.queue, before, after, why});
+  return outcome;
+}
+
+// -- commits --------------------------------------------------------------------------------------
+
+caf::error progress_machine::commit(const group_member& who, const commit_offsets& request,
+                                    connection over) {
+  if (request.may_be_carried) {
+    if (auto refused = check_carried(request)) return refused;
+    for (const auto& one : request.positions)
+      if (who.process == 0 && may_commit(who, one))
+        resets_.note_provisional({over, offsets_.position_of(one.queue), one.offset});
+  }
+  if (commit_all(who, request.positions)) return {};
+  return make_error(errc::system_busy, "group " + group_.value + " can store offsets for at most "
+                                         + std::to_string(offset_table::queues_max) + " queues");
+}
+
+caf::error progress_machine::check_carried(const commit_offsets& request) const {
+  const bool has_inherited_resets =
+    inherited_resets_at_
+    && facts_.clock() - *inherited_resets_at_ <= carried_positions::anonymous_commit_window;
+  for (const auto& one : request.positions) {
+    if (one.offset <= offsets_.find(one.queue).offset) continue;
+    if (carried_.may_be_of_former_topic(request.client, one))
+      return make_error(errc::system_busy,
+                        "the topic was created again; pull from it before you commit an offset");
+    if (carried_.may_be_of_former_log(request.client)
+        || (has_inherited_resets && resets_.may_have_missed(request.client, one.queue)))
+      return make_error(errc::system_busy,
+                        "the broker has just taken over, and moves the offsets of group "
+                          + group_.value
+                          + " forward only after a heartbeat; try again in two minutes");
+  }
+  return {};
+}
+
+bool progress_machine::may_commit(const group_member& who, const queue_position& position) const {
+  const auto& queue = position.queue;
+  if (is_on_standby(who)) return false;
+  if (handed_over_.contains(queue.topic) && position.offset < offsets_.find(queue).offset)
+    return false;
+  // A member whose program names its queues takes part in nothing but offsets.
+  const auto member = membership_.members().find(who.client);
+  if (member != membership_.members().end() && !takes_part(member->second.sharing)
+      && !is_choosing(who.client))
+    return true;
+  // Light queues are pulled without a claim, so their readers would stay stale.
+  return owners_.may_commit(who, queue)
+         && (!resets_.is_stale(who.client, queue) || queue.topic.value.starts_with(light_prefix));
+}
+
+/// A member that counts messages which the log has lost is told where the group goes on. False:
+/// there was no room for some.
+bool progress_machine::commit_all(const group_member& who,
+                                  const std::vector<queue_position>& positions) {
+  bool has_room = true;
+  bool is_set_back = false;
+  for (const auto& position : positions) {
+    if (!may_commit(who, position)) continue;
+    const auto& queue = position.queue;
+    const bool is_first = !offsets_.all().contains(queue);
+    const auto outcome = set_offset(position, progress_effects::cause::consumed);
+    if (is_first) {
+      const auto stored = offsets_.find(queue).offset;
+      note_start(queue, std::min(stored, facts_.first_read(queue).value_or(stored)));
+    }
+    has_room = has_room && outcome != offset_table::outcome::no_room;
+    is_set_back = is_set_back || outcome == offset_table::outcome::set_back;
+  }
+  effects_.needs_save |= offsets_.has_changes();
+  if (is_set_back) send_assignment(who);
+  return has_room;
+}
+
+void progress_machine::commit_popped(queue_position position) {
+  // Also at the same offset: its epoch stands for the pops behind it when the queue is reopened.
+  if (position.history.log_epoch == 0) position.history = offsets_.find(position.queue).history;
+  set_offset(position, progress_effects::cause::consumed);
+}
+
+bool progress_machine::merge(const queue_position& theirs, offset_table::precedence rule) {
+  const auto before = offsets_.find(theirs.queue).offset;
+  if (!offsets_.merge(theirs, rule)) return false;
+  effects_.offset_changes.push_back(
+    {theirs.queue, before, offsets_.find(theirs.queue).offset, progress_effects::cause::corrected});
+  effects_.needs_save = true;
+  return true;
+}
+
+// -- start positions ------------------------------------------------------------------------------
+
+queue_offset progress_machine::choose_start(const local_queue& queue, consume_from from) {
+  const auto start = std::max(start_position(from, facts_.bounds(queue), facts_.first_local(queue)),
+                              queue_offset{0});
+  note_start(queue, start);
+  return start;
+}
+
+void progress_machine::start_at(const queue_position& start) {
+  if (!offsets_.all().contains(start.queue)) offsets_.commit(start);
+}
+
+/// If this start were lost, the group would choose a later one, and skip the messages in between.
+/// That is not so at offset 0, because a young queue is read whole.
+void progress_machine::note_start(const local_queue& queue, queue_offset start) {
+  if (start.value <= 0) return;
+  new_starts_.insert_or_assign(queue, ++last_grant_);
+  if (start > facts_.bounds(queue).min) note_skipped(queue, {}, start);
+}
+
+void progress_machine::note_skipped(const local_queue& queue, queue_offset from, queue_offset end) {
+  if (!queue.topic.value.starts_with(light_prefix))
+    skipped_.push_back({queue.topic, queue.id, from, end, facts_.clock()});
+}
+
+// -- resets ---------------------------------------------------------------------------------------
+
+caf::error progress_machine::check_reset() const {
+  const auto& members = membership_.members();
+  const auto chooses = [this](const auto& one) { return is_choosing(one.first); };
+  if (membership_.model() == message_model::broadcasting
+      && (members.empty() || !std::ranges::all_of(members, chooses)))
+    return make_error(errc::no_permission,
+                      "group " + group_.value
+                        + " was not reset, because its consumers store their own offsets; only "
+                          "running RocketMQ clients can be reset");
+  // Such a native consumer owns no queue, so it would not hear of the reset, and commit over it.
+  for (const auto& [client, member] : members)
+    if (!has_a_say(member.sharing))
+      return make_error(errc::no_permission,
+                        "group " + group_.value + " was not reset, because its consumer "
+                          + client.value
+                          + " assigns its queues itself; stop it first, or let it seek");
+  return {};
+}
+
+std::optional<reset_table::ticket>
+progress_machine::reset(const std::vector<queue_position>& targets) {
+  if (targets.empty()) return std::nullopt;
+  if (membership_.model() == message_model::broadcasting) {
+    move_choosing_members(targets);
+    return std::nullopt;
+  }
+  const auto ticket = resets_.request(targets);
+  after_owner_change({});
+  effects_.needs_rebalance = true;
+  return ticket;
+}
+
+void progress_machine::move_choosing_members(const std::vector<queue_position>& positions) {
+  for (const auto& [client, member] : membership_.members())
+    if (is_choosing(client))
+      effects_.notices.push_back({{client, member.sender}, group_moved{group_, positions}});
+}
+
+/// An assigned member has to release its queue first. One that has claimed it cannot be asked to,
+/// so it loses the claim, hears of the reset, and claims the queue again.
+void progress_machine::apply_resets() {
+  std::vector<queue_position> moved;
+  for (const auto& [queue, target] : resets_.pending()) {
+    // Twice if a second claimant was waiting.
+    while (owners_.is_in_use(queue) && owners_.state_of(queue) == ownership_table::state::claimed)
+      for (const auto& who : owners_.revoke(queue))
+        send_assignment(who);
+    if (!owners_.is_in_use(queue)) moved.push_back({queue, target});
+  }
+  for (const auto& one : moved) {
+    const auto before = offsets_.find(one.queue);
+    note_skipped(one.queue, std::max(before.offset, queue_offset{0}), one.offset);
+    if (!planted(bug::ignore_reset))
+      set_offset({one.queue, one.offset, {before.history.topic_created, 0}},
+                 progress_effects::cause::reset);
+    resets_.raise_generation(one.queue);
+  }
+  for (const auto ticket : resets_.take_finished())
+    effects_.finished_resets.push_back(ticket);
+  if (moved.empty()) return;
+  for (const auto& [client, member] : membership_.members())
+    resets_.track(client);
+  // Before its first assignment here, a member still has the positions from its former master.
+  for (const auto& sharer : membership_.sharers())
+    if (owners_.assignment_of(sharer.member()).revision == 0) drop_positions(sharer.member());
+  move_choosing_members(moved);
+  effects_.needs_rebalance = true;
+}
+
+// -- topics ---------------------------------------------------------------------------------------
+
+caf::error progress_machine::check_removal(const topic_name& topic) const {
+  if (!subscriptions().contains(topic)) return {};
+  return make_error(errc::no_permission, "consumers of group " + group_.value
+                                           + " subscribe to topic " + topic.value
+                                           + "; stop them, or change their subscriptions first");
+}
+
+bool progress_machine::forget(const topic_name& topic, time_point now) {
+  resets_.forget(topic);
+  after_owner_change(owners_.forget(topic, now));
+  effects_.needs_rebalance = true;
+  former_.forget(topic);
+  carried_.restarted().forget_topics([&](const topic_name& one) { return one == topic; });
+  const auto is_void = [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; };
+  has_dropped_owners_ |= std::erase_if(saved_owners_, is_void) > 0;
+  std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });
+  return offsets_.forget(topic);
+}
+
+} // namespace cafmq

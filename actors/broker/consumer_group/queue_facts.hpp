@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "actors/broker/log_past.hpp"
+#include "actors/support/ports.hpp"
+#include "messages/consuming.hpp"
+
+namespace cafmq {
+
+/// What a group's rules read from the store. The fields mean the same as in `consumer_group_parts`,
+/// but no function is null.
+struct queue_facts {
+  std::function<queue_bounds(const local_queue&)> bounds{};
+  std::function<queue_offset(const local_queue&)> first_local{};
+  std::function<std::optional<queue_offset>(const local_queue&)> first_read{};
+  std::function<std::int32_t(const topic_name&)> read_queues{};
+  std::function<bool(const topic_name&)> was_deleted{};
+  wall_clock clock{};
+  log_past past{};
+  std::optional<wall_time_ms> lossy_takeover{};
+};
+
+} // namespace cafmq

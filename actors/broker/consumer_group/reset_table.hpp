@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "messages/groups.hpp"
+
+namespace cafmq {
+
+/// The offset resets of a group, and the generations that keep old commits from undoing them.
+///
+/// A reset is pending until its queue is free. Applying it raises the queue's generation. A client
+/// reaches that generation when it next joins or gets the queue, because it then continues at the
+/// stored offset. Until then it is stale there.
+class reset_table {
+public:
+  using ticket = std::uint64_t;
+  /// Identifies a sender that may not have joined.
+  using connection = std::uint64_t;
+
+  /// A forgotten client is moved to the stored offsets once more when it joins.
+  static constexpr std::size_t clients_max = 10'000;
+
+  // -- requests ----------------------------------------------------------------------------------
+  /// Replaces the pending resets of the same queues.
+  ticket request(const std::vector<queue_position>& targets);
+  const std::map<local_queue, queue_offset>& pending() const { return pending_; }
+  /// The queue is at its new offset.
+  void raise_generation(const local_queue& queue);
+  /// The requests that have no pending queue any more, each once.
+  std::vector<ticket> take_finished();
+  void forget(const topic_name& topic);
+
+  // -- clients -----------------------------------------------------------------------------------
+  /// The client may hold positions from before the resets.
+  void track(const client_id& client);
+  /// Returns the queues that were reset since it last joined.
+  std::vector<local_queue> join(const client_id& client);
+  /// It has become the queue's owner.
+  void acquire(const client_id& client, const local_queue& queue);
+  /// False for a client that is not tracked, such as a tool.
+  bool is_stale(const client_id& client, const local_queue& queue) const;
+  /// Whether nobody has had the queue since its reset, and the client has not joined since.
+  bool may_have_missed(const client_id& client, const local_queue& queue) const;
+  /// The queues that nobody has had since their reset. The next master must know them.
+  std::vector<local_queue> unowned() const;
+
+  // -- commits of an unknown generation ----------------------------------------------------------
+  /// A remoting consumer can commit before its heartbeat, which is also what a tool does.
+  struct provisional_commit {
+    connection sender = 0;
+    queue_position replaced{};
+    queue_offset offset{};
+  };
+  void note_provisional(const provisional_commit& commit);
+  /// The sender has turned out to be a stale consumer. At most one per queue.
+  std::vector<provisional_commit> take_provisional(connection sender);
+
+private:
+  using generation = std::uint64_t;
+
+  struct reset_queue {
+    generation current = 0;
+    std::set<client_id> owners{}; ///< in this generation, of those that have not joined in it
+    bool was_owned = false;
+    std::optional<provisional_commit> provisional{};
+  };
+
+  generation joined_in(const client_id& client) const;
+
+  std::map<local_queue, queue_offset> pending_;
+  std::map<ticket, std::set<local_queue>> requests_; ///< with their pending queues
+  std::map<local_queue, reset_queue> queues_;
+  std::map<client_id, generation> clients_; ///< `last_generation_` at their last join
+  ticket last_ticket_ = 0;
+  generation last_generation_ = 0;
+};
+
+} // namespace cafmq

@@ -1,0 +1,84 @@
+#include "actors/broker/consumer_group/carried_positions.hpp"
+#include "actors/broker/consumer_group/progress_fixture.hpp"
+#include "actors/broker/consumer_group/reset_table.hpp"
+#include "messages/errors.hpp"
+
+namespace cafmq::progress_machine_offsets_test {
+namespace {
+
+using fixture = test::progress_fixture;
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: a reset refuses commits of an older generation") {
+  join(a);
+  machine.reset({{first, {20}}});
+  commit(a, first, 90);
+  commit(a, second, 90);
+  CHECK(offset_in(first) == 20);
+  CHECK(offset_in(second) == 90);
+  CHECK(claim(a, first));
+  machine.unlock(a, {first});
+  commit(a, first, 21);
+  CHECK(offset_in(first) == 21);
+}
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claim does not hold up a reset") {
+  join(a, false);
+  rebalance();
+  join(b);
+  CHECK_FALSE(claim(b, first));
+  machine.reset({{first, {20}}});
+  rebalance();
+  CHECK(machine.take_effects().finished_resets.empty());
+  machine.release(a, {{first, {90}}});
+  CHECK(machine.take_effects().finished_resets.size() == 1);
+  CHECK(offset_in(first) == 20);
+}
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: a start waits for the log, later commits do not") {
+  join(a);
+  CHECK(machine.claim(a, {a.client, first, {50}, false, true}, now)->is_granted);
+  CHECK(machine.has_unconfirmed_start(first));
+  confirm();
+  commit(a, first, 60);
+  CHECK_FALSE(machine.has_unconfirmed_start(first));
+  fail_over();
+  CHECK(offset_in(first) == 50);
+}
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: a topic can be removed once nobody subscribes") {
+  join(a);
+  machine.reset({{first, {20}}});
+  CHECK(code_of(machine.check_removal(first.topic)) == errc::no_permission);
+  CHECK(machine.leave(a, now));
+  confirm();
+  CHECK_FALSE(machine.check_removal(first.topic));
+  CHECK(machine.forget(first.topic, now));
+  confirm();
+  CHECK(machine.offsets().all().empty());
+  CHECK(saved.owners.empty());
+}
+
+TEST_CASE_FIXTURE(fixture, "reset_table: a client hears of each reset that it has missed, once") {
+  reset_table resets;
+  resets.raise_generation(first);
+  CHECK(resets.join(a.client) == std::vector{first});
+  resets.raise_generation(second);
+  CHECK(resets.is_stale(a.client, second));
+  CHECK_FALSE(resets.is_stale(b.client, second));
+  CHECK(resets.join(a.client) == std::vector{second});
+  CHECK(resets.join(a.client).empty());
+}
+
+TEST_CASE_FIXTURE(fixture, "carried_positions: a lossy takeover moves a push consumer once") {
+  auto lossy = facts();
+  lossy.lossy_takeover = 1;
+  carried_positions carried{lossy, {}};
+  const offset_table offsets{std::vector<queue_position>{{first, {20}}}};
+  CHECK(carried.may_be_of_former_log(a.client));
+  CHECK(carried.join(join_request(a.client), offsets) == offsets.positions());
+  CHECK_FALSE(carried.join(join_request(a.client), offsets));
+  CHECK_FALSE(carried.may_be_of_former_log(a.client));
+}
+
+} // namespace
+} // namespace cafmq::progress_machine_offsets_test
