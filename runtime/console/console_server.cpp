@@ -329,7 +329,7 @@ void console_server::inside::add_routes() {
              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
   server.Get("/ready", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      const auto why = ready.obstacle(running.figures(1s));
+      const auto why = ready.probe([&](auto patience) { return running.figures(patience); });
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });

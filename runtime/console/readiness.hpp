@@ -1,7 +1,9 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "config/broker_config.hpp"
@@ -19,6 +21,9 @@ public:
 
   /// Why the node is not ready; empty: it is.
   std::string obstacle(const node_figures& figures);
+  /// The same, from `look`, which waits so long for each role. A balancer gives the check a second,
+  /// so it waits that long only for a role that decides the result.
+  std::string probe(const std::function<node_figures(std::chrono::milliseconds)>& look);
 
 private:
   std::string obstacle_of_slave(const broker_figures& broker);

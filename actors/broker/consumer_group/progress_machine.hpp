@@ -200,7 +200,7 @@ private:
   std::optional<wall_time_ms> inherited_resets_at_;
 
   std::vector<queue_owner> saved_owners_; ///< sorted by queue
-  bool has_dropped_owners_ = false; ///< since they were saved
+  bool has_dropped_owners_ = false;       ///< since they were saved
   std::vector<skipped_range> skipped_;
   std::map<local_queue, grant_number> new_locks_;  ///< not confirmed yet
   std::map<local_queue, grant_number> new_starts_; ///< likewise

@@ -25,6 +25,26 @@ TEST_CASE("readiness: a slave is ready from when it has caught up until it falls
   CHECK_FALSE(probe.obstacle(slave(512)).empty());
 }
 
+TEST_CASE("readiness: a name server does not wait for a controller whose disk is stalled") {
+  web::readiness ready{broker_config{}};
+  node_figures found;
+  found.silent = {"controller"};
+  std::chrono::milliseconds waited{0};
+  const auto look = [&](std::chrono::milliseconds patience) {
+    waited += patience;
+    return found;
+  };
+  SUBCASE("next to a name server") {
+    found.cluster.emplace();
+    CHECK(ready.probe(look).empty());
+    CHECK(waited.count() < 500);
+  }
+  SUBCASE("alone") {
+    CHECK(ready.probe(look) == "the controller does not respond");
+    CHECK(waited.count() == 1'000);
+  }
+}
+
 TEST_CASE("readiness: with controllers a slave is ready only if it can be elected") {
   broker_config config;
   config.controller_addr = {"127.0.0.1:9878"};

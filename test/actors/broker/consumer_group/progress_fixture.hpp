@@ -28,7 +28,9 @@ struct progress_fixture {
   progress_fixture() { fail_over(); }
 
   static queue_facts facts() {
-    return {[](const local_queue&) { return queue_bounds{{10}, {1'000'000}}; },
+    return {[](const local_queue&) {
+              return queue_bounds{{10}, {1'000'000}};
+            },
             [](const local_queue&) { return queue_offset{10}; },
             [](const local_queue&) { return std::optional<queue_offset>{}; },
             [](const topic_name&) { return 2; },

@@ -18,7 +18,8 @@ struct fixture : test::progress_fixture {
   }
 };
 
-TEST_CASE_FIXTURE(fixture, "O3 progress_machine: a new lock waits for the log, a renewal does not") {
+TEST_CASE_FIXTURE(fixture,
+                  "O3 progress_machine: a new lock waits for the log, a renewal does not") {
   save();
   CHECK(machine.lock(a, {first, second}, now));
   CHECK_FALSE(holds(a, first));

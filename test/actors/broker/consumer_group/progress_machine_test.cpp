@@ -212,7 +212,8 @@ TEST_CASE("O3 progress_machine: random events share no lock and undo no reset") 
     group.apply_effects();
     REQUIRE(group.open_resets.empty());
   }
-  for (const int count : {seen.locks, seen.commits, seen.stale_commits, seen.resets, seen.failovers})
+  for (const int count :
+       {seen.locks, seen.commits, seen.stale_commits, seen.resets, seen.failovers})
     CHECK(count > 500);
 }
 
