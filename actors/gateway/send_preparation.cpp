@@ -64,9 +64,6 @@ struct envelope {
 
 /// Whether only a broker may set it. A client that forwards a message has it by mistake.
 bool is_reserved(std::string_view name, const envelope& from) {
-  if (name == property::retry_topic || name == property::origin_id) // consumers return them so
-    return !from.common.topic.starts_with(retry_topic_prefix)
-           && !from.common.topic.starts_with(dead_letter_topic_prefix);
   if (name == key_origin_property) return !from.is_key_copy;
   return name == receipt_property || name == property::cluster || name == region_property
          || name == trace_property || name == moved_from_property || name == "__CRC32#"

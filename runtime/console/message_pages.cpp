@@ -6,6 +6,7 @@
 
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/retry_origin.hpp"
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
@@ -44,7 +45,8 @@ std::string listed(const received_message& message) {
     .number("storeTimestamp", message.store_timestamp())
     .number("bodyBytes", static_cast<std::int64_t>(message.body().size()))
     .text("body", beginning_of(message))
-    .text("from", message.property(property::retry_topic))
+    .text("from",
+          has_trusted_origin(message.queue_topic()) ? message.property(property::retry_topic) : "")
     .str();
 }
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "messages/codec/retry_origin.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/console/pages.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -14,7 +15,8 @@ constexpr std::int32_t listed_max = 100;
 
 std::string json_of_waiting(const scheduled_message& one) {
   const auto& message = one.message;
-  const auto own_topic = message.property(property::retry_topic);
+  const auto own_topic =
+    has_trusted_origin(one.topic.value) ? message.property(property::retry_topic) : "";
   return json_line{}
     .text("msgId", message.msg_id())
     .text("offsetMsgId", message.offset_msg_id())

@@ -17,6 +17,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/retry_origin.hpp"
 
 namespace cafmq::front_door {
 
@@ -53,7 +54,8 @@ void note_send_backs(pointer self, const return_messages& returned) {
   const auto now = self->clock().now();
   for_each_record(returned.records.span(), [&](const record_view& record) {
     const auto origin = find_property(record.properties, property::retry_topic);
-    const topic_name topic{std::string{origin.empty() ? record.topic : origin}};
+    const bool is_first = origin.empty() || !has_trusted_origin(record.topic);
+    const topic_name topic{std::string{is_first ? record.topic : origin}};
     if (open_topic(self->state, topic) == nullptr) return;
     self->state.groups->send_backs[returned.group][topic].add(1, now);
   });

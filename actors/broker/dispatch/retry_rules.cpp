@@ -10,6 +10,7 @@
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/retry_origin.hpp"
 #include "messages/errors.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
@@ -45,8 +46,7 @@ namespace {
 /// The properties of the message, with where it came from.
 std::string properties_of(const record_view& message, std::int32_t delay_level) {
   // Authorization relies on the origin, so one that a producer has passed on does not count.
-  const bool was_returned = message.topic.starts_with(retry_topic_prefix)
-                            || message.topic.starts_with(dead_letter_topic_prefix);
+  const bool was_returned = has_trusted_origin(message.topic);
   bool has_topic = false, has_id = false;
   auto block = properties_without(message.properties, [&](std::string_view name) {
     if (name == property::retry_topic && !was_returned) return true;

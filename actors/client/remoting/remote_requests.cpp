@@ -8,6 +8,7 @@
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/retry_origin.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
@@ -212,8 +213,10 @@ std::vector<call> calls_of(const return_messages& returned) {
 }
 
 call retry_call_of(const return_messages& returned, const record_view& message) {
-  auto properties = properties_without(
-    message.properties, [](std::string_view name) { return name == property::delay; });
+  auto properties = properties_without(message.properties, [&](std::string_view name) {
+    return name == property::delay
+           || (name == property::retry_topic && !has_trusted_origin(message.topic));
+  });
   if (find_property(properties, property::retry_topic).empty())
     append_property(properties, property::retry_topic, message.topic);
   if (returned.delay_level > 0)

@@ -103,10 +103,11 @@ TEST_CASE("send_translation: properties that only a broker sets are dropped") {
     REQUIRE(sent);
     return !find_property(check_record(sent->drafts).record.properties, name).empty();
   };
-  for (const std::string name : {"REAL_TOPIC", "REAL_QID", "RETRY_TOPIC", "ORIGIN_MESSAGE_ID",
-                                 "__CRC32#", "POP_CK", "CAFMQ_KEY_ORIGIN"})
+  for (const std::string name :
+       {"REAL_TOPIC", "REAL_QID", "__CRC32#", "POP_CK", "CAFMQ_KEY_ORIGIN"})
     CHECK_MESSAGE(!stored("T", name, "PG"), name);
-  CHECK(stored("T", "colour", "PG"));
+  for (const std::string name : {"colour", "RETRY_TOPIC", "ORIGIN_MESSAGE_ID"})
+    CHECK_MESSAGE(stored("T", name, "PG"), name);
   CHECK(stored("%RETRY%g", "RETRY_TOPIC", "PG"));
   CHECK(stored("T", "CAFMQ_KEY_ORIGIN", "CID_RMQ_SYS_KEY_COPY"));
 }
