@@ -26,6 +26,16 @@ bool is_critical(std::string_view key) {
   return std::ranges::any_of(words, [&](auto word) { return name.find(word) != name.npos; });
 }
 
+/// Whether an empty value, as from a template's unset variable, would turn a check off or delete
+/// messages earlier.
+bool needs_value(std::string_view key) {
+  constexpr std::string_view words[] = {"aclenable", "authentication", "authorization",
+                                        "checkcrc",  "reservedtime",   "tls"};
+  const auto name = lower_case(key);
+  return name != "tls.test.mode.enable"
+         && std::ranges::any_of(words, [&](auto word) { return name.find(word) != name.npos; });
+}
+
 /// What the writer of a value meant: without a comment, quotes, blanks and letter case.
 std::string intention_of(std::string_view value) {
   value.remove_prefix(std::min(value.find_first_not_of("\"' "), value.size()));
@@ -138,7 +148,8 @@ bool apache_file::flag(const std::string& key, bool usual) {
   if (!has(key)) return usual;
   const auto value = text(key);
   if (lower_case(value) == "true") return true;
-  if (intention_of(value) != "false") report_misread(key, "false", false);
+  if (intention_of(value) != "false")
+    report_misread(key, "false", value.empty() && !needs_value(key));
   return false;
 }
 
@@ -148,7 +159,7 @@ std::int64_t apache_file::number(const std::string& key, std::int64_t usual) {
   if (const auto parsed = java_number(value)) return *parsed;
   const auto meant = java_number(intention_of(value));
   const bool keeps_longer = key.ends_with("ReservedTime") && meant && *meant >= 0 && *meant < usual;
-  const bool is_unset = value.empty() && !key.ends_with("ReservedTime");
+  const bool is_unset = value.empty() && !needs_value(key);
   if (meant != usual) report_misread(key, std::to_string(usual), is_unset || keeps_longer);
   return usual;
 }
@@ -157,7 +168,8 @@ std::string apache_file::choice(const std::string& key, const std::vector<std::s
                                 const std::string& usual) {
   auto value = text(key);
   if (std::ranges::find(choices, value) != choices.end()) return value;
-  if (has(key) && intention_of(value) != lower_case(usual)) report_misread(key, usual, false);
+  if (has(key) && intention_of(value) != lower_case(usual))
+    report_misread(key, usual, value.empty() && !needs_value(key));
   return usual;
 }
 

@@ -46,10 +46,13 @@ TEST_CASE("apache_file: a line about data, durability or access that Apache misr
 }
 
 TEST_CASE("apache_file: an unset variable of a template weakens nothing") {
-  for (const char* line : {"aclEnable=", "authorizationEnabled= ", "checkCRCOnRecover=",
-                           "fileReservedTime=", "flushDiskType=", "brokerRole="})
+  for (const char* line :
+       {"aclEnable=", "authorizationEnabled= ", "checkCRCOnRecover=", "fileReservedTime="})
     CHECK_MESSAGE(fake_machine{}.refuses(line), line);
   CHECK(fake_machine{}.faults("listenPort=\nautoCreateTopicEnable=\nbrokerIP1=") == "");
+  for (const char* line : {"flushDiskType=", "brokerRole=", "enableControllerMode=",
+                           "cleanFileForciblyEnable=", "enableDLegerCommitLog="})
+    CHECK_MESSAGE(fake_machine{}.faults(line) == "", line);
 }
 
 TEST_CASE("apache_file: a byte order mark is harmless before a comment or a default") {
