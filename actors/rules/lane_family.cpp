@@ -218,9 +218,6 @@ bool splits_message_groups(std::string_view filter) {
 
 lane_period period_for(const lane_history& history, const topic_name& topic, bool is_ordered) {
   lane_period result{history.rules};
-  if (is_ordered)
-    std::erase_if(result.rules,
-                  [](const auto& one) { return splits_message_groups(one.second.filter); });
   if (const auto known = history.subscriptions.find(topic); known != history.subscriptions.end())
     for (const auto& [lane, subscription] : known->second) {
       if (subscription.is_excluded)
@@ -342,35 +339,6 @@ std::string lane_conflict(const lane_families& families,
   if (own && own->parent == group) return "it has lanes, and a lane cannot have lanes";
   const auto family = families.find(lane->parent);
   return family == families.end() ? "" : conflict_in_family(*family->second, group, *lane);
-}
-
-std::string lane_order_conflict(const lane_families& families,
-                                const std::map<group_name, group_settings>& groups,
-                                const group_name& group, const group_settings& wanted) {
-  const auto lane = lane_in(wanted);
-  const auto known = families.find(lane ? lane->parent : group);
-  const auto family = known == families.end() ? nullptr : known->second;
-  const auto is_split = [](const lane_definition& one) {
-    return !one.is_closed && splits_message_groups(one.rule.filter);
-  };
-  const auto reason = "would split the message groups of FIFO and orderly consumers; select by "
-                      "percentage, or only by the property "
-                      + std::string{property::sharding_key};
-  const auto before = groups.find(group);
-  const bool becomes_fifo =
-    wanted.consume_orderly && (before == groups.end() || !before->second.consume_orderly);
-  if (lane && is_split(*lane)) {
-    const auto parent = groups.find(lane->parent);
-    const bool is_ordered = keeps_group_order(wanted) || (family && family->is_ordered)
-                            || (parent != groups.end() && keeps_group_order(parent->second));
-    if (is_ordered && (becomes_fifo || before == groups.end() || lane_in(before->second) != lane))
-      return "its filter " + reason;
-  }
-  if (!becomes_fifo || !family) return {};
-  const auto other = std::ranges::find_if(
-    family->lanes, [&](const auto& one) { return one.first != group && is_split(one.second); });
-  return other == family->lanes.end() ? ""
-                                      : "the filter of lane " + other->first.value + " " + reason;
 }
 
 } // namespace cafmq

@@ -100,9 +100,5 @@ std::string lane_usage_conflict(const group_description& group);
 std::string lane_conflict(const lane_families& families,
                           const std::map<group_name, group_settings>& groups,
                           const group_name& group, const group_settings& wanted);
-/// The same for a filter next to ordered consumers. A conflict that exists already is no reason.
-std::string lane_order_conflict(const lane_families& families,
-                                const std::map<group_name, group_settings>& groups,
-                                const group_name& group, const group_settings& wanted);
 
 } // namespace cafmq

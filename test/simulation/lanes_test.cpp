@@ -272,32 +272,25 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter get
   CHECK(pop("billing") == keys{"0", "1"});
 }
 
-TEST_CASE_FIXTURE(lane_stage, "lanes: a filter that can split message groups is refused") {
-  const configure_group fifo{.group = {"billing"}, .consume_orderly = 1};
-  const attributes by_region{{lane_parent_attribute, "billing"},
-                             {lane_filter_attribute, "region = 'eu'"}};
-  set_lane(by_region);
-  const auto refused = ask<group_updated>(fifo);
-  REQUIRE_FALSE(refused);
-  CHECK(sentence(refused.error()).find("the filter of lane canary would split")
-        != std::string::npos);
+TEST_CASE_FIXTURE(lane_stage, "lanes: a FIFO lane can select by message group") {
   set_lane({{lane_filter_attribute, "__SHARDINGKEY IN ('0', '1')"}});
-  must<group_updated>(fifo);
-  CHECK(refusal("canary", by_region).find("its filter would split") != std::string::npos);
-  CHECK(refusal("other", by_region).find("its filter would split") != std::string::npos);
+  must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
   send(3);
   CHECK(pop("canary") == keys{"0", "1"});
   CHECK(pop("billing") == keys{"2"});
 }
 
-TEST_CASE_FIXTURE(lane_stage, "lanes: a filter stops applying when consumers turn out ordered") {
+TEST_CASE_FIXTURE(lane_stage, "lanes: a FIFO lane can select by another property") {
+  SUBCASE("in a FIFO group") {
+    must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
+  }
+  SUBCASE("before its consumers turn out ordered") {}
   set_lane({{lane_filter_attribute, "region = 'eu'"}});
   send(2);
   order = pop_order::one_by_one;
-  CHECK(pop("canary").empty());
-  CHECK(pop("billing") == keys{"0", "1"});
-  CHECK(lane().problem.starts_with("it gets nothing, because its filter would split"));
-  close();
+  CHECK(pop("canary") == keys{"0"});
+  CHECK(pop("billing") == keys{"1"});
+  CHECK(lane().problem.empty());
 }
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: the lane of an ordered parent pops in order") {

@@ -2,6 +2,7 @@
 
 #include "actors/broker/lanes/lane_state_actor.hpp"
 #include "actors/support/countdown.hpp"
+#include "actors/support/log.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::lanes {
@@ -16,9 +17,6 @@ lane_state state_of_lane(const lane_family& family, const group_name& lane) {
 
 /// Why an open lane gets less than its rule says. Empty: it does not.
 std::string mismatch_of(const lane_family& family, const group_name& lane) {
-  if (family.is_ordered && splits_message_groups(family.lanes.at(lane).rule.filter))
-    return "it gets nothing, because its filter would split the message groups of FIFO and orderly "
-           "consumers; remove the filter, and select by percentage";
   const auto& all = family.history.subscriptions;
   const auto excluded = std::ranges::find_if(all, [&](const auto& one) {
     return one.second.contains(lane) && one.second.at(lane).is_excluded;
@@ -27,6 +25,14 @@ std::string mismatch_of(const lane_family& family, const group_name& lane) {
   return "it gets nothing of topic " + excluded->first.value + "; give its consumers the "
          + (family.unordered.contains(lane) ? "order and the " : "") + "subscription of group "
          + family.parent.value;
+}
+
+bool may_split_order(const lane_families& families, const group_name& group) {
+  const auto family = families.find(group);
+  if (family == families.end() || !family->second->is_ordered) return false;
+  const auto lane = family->second->lanes.find(group);
+  return lane != family->second->lanes.end() && !lane->second.is_closed
+         && splits_message_groups(lane->second.rule.filter);
 }
 
 lane_status status_in(pointer self, const lane_family& family, const group_name& group) {
@@ -91,6 +97,11 @@ std::set<group_name> lane_coordinator::refresh() {
     if (family_of(group) != family) changed.insert(group);
   for (const auto& [group, family] : self->families)
     if (!before.contains(group)) changed.insert(group);
+  for (const auto& group : changed)
+    if (lanes::may_split_order(self->families, group) && !lanes::may_split_order(before, group))
+      log::warn("lane-filter-may-reorder", "lane ", group,
+                " has FIFO or orderly consumers; they keep their order only if its filter has the "
+                "same result for all messages of a message group");
   return changed;
 }
 
@@ -99,10 +110,7 @@ caf::error lane_coordinator::check_change(const update_group& change,
   auto* const self = state_.get();
   const auto& group = change.group;
   if (wanted.attributes.empty() && self->families.empty()) return {};
-  auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
-  // A change with a revision was accepted by another broker, which has seen other consumers.
-  if (conflict.empty() && !change.revision)
-    conflict = lane_order_conflict(self->families, self->broker.groups(), group, wanted);
+  const auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
   if (conflict.empty()) return {};
   return make_error(errc::invalid_parameter,
                     "group " + group.value + " was not changed: " + conflict);

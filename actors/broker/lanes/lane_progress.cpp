@@ -27,11 +27,7 @@ void keep_retired(lane_history& history, const topic_config& topic, lane_period 
 }
 
 void set_order(lane_period& period, bool is_ordered) {
-  const auto is_dropped = [&](const group_name& lane) { return !period.rules.contains(lane); };
-  period.rules = period_for({period.rules}, {}, is_ordered).rules;
   period.keeps_queues = is_ordered && !period.rules.empty();
-  std::erase_if(period.finished, is_dropped);
-  std::erase_if(period.subscriptions, [&](const auto& one) { return is_dropped(one.first); });
 }
 
 } // namespace
