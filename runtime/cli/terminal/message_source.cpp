@@ -101,6 +101,7 @@ message message_source::make(std::string body) {
 
 std::string message_source::tag_of(std::string_view body) const {
   if (body.ends_with('\n')) body.remove_suffix(1);
+  if (body.ends_with('\r')) body.remove_suffix(1);
   for (const auto& [tag, pattern] : rules_)
     if (std::regex_search(body.begin(), body.end(), pattern)) return tag;
   return options_.tag;
