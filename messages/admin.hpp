@@ -210,7 +210,8 @@ struct group_queue {
   /// The oldest message that no member has got yet; `max` when there is none.
   queue_offset first_ready() const { return std::clamp(given, first_waiting(), max); }
   bool is_locked = false; ///< by an orderly consumer
-  /// Of `lag()`: the messages that the group's filter or lanes keep from it.
+  /// Of `lag()`: the messages that are finished, or that the group's subscriptions or lanes
+  /// exclude.
   std::int64_t excluded = 0;
 };
 CAFMQ_INSPECT(group_queue, queue, owner, committed, max, min, waiting_since, unmoved_ms)

@@ -23,13 +23,15 @@ enum class capability : std::uint8_t {
   pop_reclaims, ///< a broker: `reclaim_popped`
   site_reports, ///< a name server: `get_site` and `report_site`
   learners,     ///< a broker: `learner_request` and `move_site`
+  lag_reports,  ///< a broker: `get_lag` and `remove_group_topic`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
 inline constexpr auto broker_capabilities = {
   capability::metadata_log,   capability::definitions,  capability::topic_recall,
   capability::queue_layouts,  capability::group_flow,   capability::scheduled_listing,
-  capability::replica_probes, capability::pop_reclaims, capability::learners};
+  capability::replica_probes, capability::pop_reclaims, capability::learners,
+  capability::lag_reports};
 
 class capability_set {
 public:

@@ -41,7 +41,7 @@ struct lane_status {
   std::int32_t percent = 0;
   std::int64_t absence_ms = 0;
   std::int32_t members = 0;
-  std::int64_t lag = 0; ///< by offsets, so with the messages of the other groups between its own
+  std::int64_t lag = 0;
   message_counts delivered{};
   message_counts failed{};
   std::int64_t handed_over = 0; ///< by this process

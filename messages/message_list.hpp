@@ -82,6 +82,7 @@
   X(drop_group)                                                                                    \
   X(duty_changed)                                                                                  \
   X(election_description)                                                                          \
+  X(encoded_lag_report)                                                                            \
   X(end_acting)                                                                                    \
   X(end_transaction)                                                                               \
   X(end_transactions)                                                                              \
@@ -115,6 +116,7 @@
   X(get_group_config)                                                                              \
   X(get_group_demand)                                                                              \
   X(get_group_summary)                                                                             \
+  X(get_lag)                                                                                       \
   X(get_layout)                                                                                    \
   X(get_log_extent)                                                                                \
   X(get_name_server_status)                                                                        \
@@ -149,6 +151,7 @@
   X(join_consumer_group)                                                                           \
   X(join_producer_group)                                                                           \
   X(keep_duty)                                                                                     \
+  X(lag_report)                                                                                    \
   X(lane_report)                                                                                   \
   X(layout_report)                                                                                 \
   X(lead_log)                                                                                      \
@@ -223,6 +226,7 @@
   X(reign)                                                                                         \
   X(reign_changed)                                                                                 \
   X(release_queues)                                                                                \
+  X(remove_group_topic)                                                                            \
   X(remove_queues)                                                                                 \
   X(replica_directive)                                                                             \
   X(replica_listing)                                                                               \

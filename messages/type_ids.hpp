@@ -16,6 +16,7 @@
 #include "messages/figures.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/groups.hpp"
+#include "messages/lag.hpp"
 #include "messages/lite.hpp"
 #include "messages/message.hpp"
 #include "messages/message_list.hpp"

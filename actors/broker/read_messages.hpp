@@ -75,28 +75,16 @@ struct received_counts {
   message_counts messages;
 };
 
-/// Response: `group`, with the lag of its own messages.
-struct count_lag {
-  struct source {
-    std::size_t index = 0; ///< in `group.queues`
-    pull_messages selecting;
-    read_grant grant; ///< its policy does not count
-  };
-  group_description group;
-  std::vector<source> sources{};
-};
-
 using group_reader_handle =
   typed_handle<pulled_messages(granted<pull_messages>), popped_messages(granted<pop_messages>),
                popped_lite(granted<pop_lite>), void(read_policy_changed),
-               received_counts(get_received_counts), group_description(count_lag)>;
+               received_counts(get_received_counts)>;
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::get_read_grant)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_granted)
 CAFMQ_LOCAL_MESSAGE(cafmq::check_barrier)
-CAFMQ_LOCAL_MESSAGE(cafmq::count_lag)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_skipped)
 CAFMQ_LOCAL_MESSAGE(cafmq::exchange_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::other_demands)

@@ -154,6 +154,14 @@ void broker_port::consumer_settings(const principal& who, const group_name& grou
     .then([=](const group_config& found) { done(decode_group_settings(found.json)); }, failed);
 }
 
+void broker_port::inspect_lag(const principal& who, const on_reply<lag_snapshot>& done,
+                              const on_error& failed) const {
+  if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
+  make_request(session_, caf::actor_cast<lag_snapshot_handle>(broker_), caf::infinite,
+               get_lag_snapshot{})
+    .then(done, failed);
+}
+
 void broker_port::all_settings(const principal& who, const on_reply<group_settings_table>& done,
                                const on_error& failed) const {
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);

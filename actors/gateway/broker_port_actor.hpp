@@ -21,6 +21,7 @@
 #include "messages/client.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/gateway_requests.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
@@ -37,7 +38,7 @@ inline constexpr bool is_inspection =
   std::is_same_v<Request, describe_group> || std::is_same_v<Request, get_topic_stats>;
 
 /// A broker and a controller, with what they do besides their published interfaces.
-using whole_broker = broker_handle::extend_with<operations_handle>;
+using whole_broker = broker_handle::extend_with<operations_handle, lag_report_handle>;
 using whole_controller = controller_handle::extend_with<controller_set_handle, quorum_handle>;
 
 /// How a broker reaches its controllers.
@@ -123,6 +124,9 @@ public:
         .then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, get_group_config>)
       ask_host(std::move(message)).then(std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, get_lag>)
+      make_request(session_, caf::actor_cast<lag_report_handle>(broker_), caf::infinite, message)
+        .then(std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, describe_lanes>)
       make_request(session_, caf::actor_cast<group_flow_handle>(broker_), caf::infinite, message)
         .then(std::move(done), std::move(failed));
@@ -173,6 +177,10 @@ public:
     if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
     forward(std::move(message)).then(std::move(done), std::move(failed));
   }
+
+  /// The same for the lag of all groups. Pre: the broker is in this process.
+  void inspect_lag(const principal& who, const on_reply<lag_snapshot>& done,
+                   const on_error& failed) const;
 
   // Operations that take several requests, or other permissions than their requests.
 

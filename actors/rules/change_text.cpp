@@ -56,6 +56,10 @@ std::string change_text(const delete_group& request) {
          + (request.keeps_offsets ? ", keep its offsets" : "");
 }
 
+std::string change_text(const remove_group_topic& request) {
+  return "remove topic " + request.topic.value + " from group " + request.group.value;
+}
+
 std::string change_text(const reset_offsets& request) {
   constexpr std::size_t shown_max = 16;
   auto text = "reset group " + request.group.value + " to";

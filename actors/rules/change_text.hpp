@@ -4,6 +4,7 @@
 
 #include "messages/admin.hpp"
 #include "messages/controlling.hpp"
+#include "messages/lag.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
 
@@ -17,6 +18,7 @@ std::string change_text(const update_group& request);
 std::string change_text(const configure_group& request);
 std::string change_text(const delete_group& request);
 std::string change_text(const reset_offsets& request);
+std::string change_text(const remove_group_topic& request);
 std::string change_text(const promote_member& request);
 std::string change_text(const admit_writers& request);
 std::string change_text(const unregister_broker& request);

@@ -11,25 +11,6 @@ const std::vector<subscription>& subscriptions_in_force(const group_summary& gro
   return group.members > 0 ? group.subscriptions : settings.observed.filters;
 }
 
-std::optional<pull_messages> selecting_pull(const read_facts& facts, const group_summary& group,
-                                            queue_id queue) {
-  pull_messages pull;
-  pull.group = group.group;
-  pull.topic = facts.topic.topic;
-  pull.queue = queue;
-  pull.purpose = pull_purpose::probe;
-  if (facts.group != nullptr && group.subscription_sets == 1)
-    for (const auto& one : subscriptions_in_force(group, *facts.group))
-      if (one.topic == pull.topic)
-        if (const auto parsed = subscription_expression::parse(one.expression, one.type))
-          pull.filter = parsed->filter();
-  if (facts.family && is_split_by_lanes(pull.topic, facts.config))
-    pull.selects = std::make_shared<const record_selector>(
-      selector_for(facts.family, facts.topic, queue, {{group.group, {}}}));
-  if (!pull.selects && pull.filter == message_filter{}) return std::nullopt;
-  return pull;
-}
-
 exclusion exclusion_of(const group_summary& group, const stored_place& message,
                        const std::function<group_settings(const group_name&)>& settings_of,
                        const std::function<bool(const group_name&)>& was_handed_over) {

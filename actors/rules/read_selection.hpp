@@ -5,17 +5,13 @@
 
 #include "actors/rules/read_policy.hpp"
 
-// Which stored messages are for a group, whenever it may get them: for its lag, and for traces.
+// Which stored messages are for a group, whenever it may get them: for traces.
 
 namespace cafmq {
 
 /// Those of its members, or without any the last that the broker has stored.
 const std::vector<subscription>& subscriptions_in_force(const group_summary& group,
                                                         const group_settings& settings);
-
-/// A read of the messages that the group's filter and lanes give it. Nothing: it gets all.
-std::optional<pull_messages> selecting_pull(const read_facts& facts, const group_summary& group,
-                                            queue_id queue);
 
 struct stored_place {
   queue_position position;

@@ -137,6 +137,10 @@ access_needs needs_of(const describe_group& x) { return {group_need(x.group, rea
 access_needs needs_of(const describe_lanes& x) {
   return x.group.value.empty() ? needs_of(list_groups{}) : needs_of(describe_group{x.group});
 }
+access_needs needs_of(const get_lag& x) { return needs_of(describe_lanes{x.group}); }
+access_needs needs_of(const remove_group_topic& x) {
+  return {group_need(x.group, may_update), topic_need(x.topic, reads)};
+}
 access_needs needs_of(const get_group_config& x) { return needs_of(describe_group{x.group}); }
 access_needs needs_of(const list_groups&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const get_broker_status&) { return {cluster_need(may_get)}; }

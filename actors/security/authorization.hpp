@@ -11,6 +11,7 @@
 #include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
+#include "messages/lag.hpp"
 #include "messages/lite.hpp"
 #include "messages/operations.hpp"
 #include "messages/popping.hpp"
@@ -95,6 +96,8 @@ access_needs needs_of(const get_topic_stats&);
 access_needs needs_of(const get_topic_configs&);
 access_needs needs_of(const describe_group&);
 access_needs needs_of(const describe_lanes&);
+access_needs needs_of(const get_lag&);
+access_needs needs_of(const remove_group_topic&);
 access_needs needs_of(const get_group_config&);
 access_needs needs_of(const list_groups&);
 access_needs needs_of(const get_broker_status&);

@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: "group {{ $labels.consumer_group }} is stuck in {{ $value }} queues"
           way_out: "The console shows at which message. Check the log of the member that has the queue."
+      - alert: CafmqLagUnknown
+        expr: max without (consumer_group) (cafmq_consumer_lag_accuracy) == 2 or cafmq_consumer_lag_age_seconds > 120
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} does not know the lag of some groups"
+          way_out: "Their other alerts cannot fire. Run cafmq group list, and check the broker's load and disk."
       - alert: CafmqGroupLate
         expr: rocketmq_consumer_lag_latency_milliseconds > 300000
         for: 5m

@@ -354,8 +354,9 @@ std::string progress_body(const group_description& group, std::string_view topic
   for (const auto& one : group.queues) {
     if (!topic.empty() && one.queue.topic.value != topic) continue;
     const auto consumed = std::max<std::int64_t>(one.committed.value, 0);
+    // Tools subtract the two offsets. The consumer's stays true, because they track messages by it.
     queues.add(one.queue.topic, one.queue.id,
-               {{"brokerOffset", one.max.value},
+               {{"brokerOffset", one.max.value - one.excluded},
                 {"consumerOffset", consumed},
                 {"lastTimestamp", one.waiting_since},
                 {"pullOffset", std::max(consumed, std::min(one.given, one.max).value)}});

@@ -15,6 +15,7 @@
 #include "runtime/admin/dead_letter_questions.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/health_questions.hpp"
+#include "runtime/admin/lag_requests.hpp"
 #include "runtime/admin/life_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/operation_questions.hpp"
@@ -258,7 +259,15 @@ result<group_settings> admin::settings(const group_name& group) {
 }
 result<group_settings> admin::update_group(const group_name& group,
                                            const group_alteration& change) {
+  return result_of([&] { return administration::update_group(*cluster_, group, change).settings; });
+}
+result<group_updated> admin::create_or_update_group(const group_name& group,
+                                                    const group_alteration& change) {
   return result_of([&] { return administration::update_group(*cluster_, group, change); });
+}
+result<deleted_group> admin::remove_group_topic(const group_name& group, const topic_name& topic) {
+  return result_of(
+    [&] { return administration::remove_topic_from_group(*cluster_, group, topic); });
 }
 
 result<lane_status> admin::update_lane(const group_name& parent, const group_name& lane,

@@ -157,6 +157,9 @@ public:
   result<group_settings> settings(const group_name& group);
   /// Creates a consumer group or changes it, on every master. Returns how it is set now.
   result<group_settings> update_group(const group_name& group, const group_alteration& change);
+  /// The same. It also tells whether no master had the group before.
+  result<group_updated> create_or_update_group(const group_name& group,
+                                               const group_alteration& change);
   /// Creates, changes or closes a lane on every master. `create` also reopens a closed one.
   result<lane_status> update_lane(const group_name& parent, const group_name& lane,
                                   const lane_alteration& change);
@@ -165,6 +168,10 @@ public:
   /// broker did not answer. Failures: no_permission, while the group has members; group_not_exist
   /// and broker_not_exist, as above.
   result<deleted_group> delete_group(const group_name& group);
+  /// Deletes a group's offsets and unacknowledged pops in one topic. Can be repeated. Failures:
+  /// no_permission, while a member subscribes to the topic, and with lanes; topic_not_exist, if the
+  /// group has no offsets in it; not_supported, from brokers before release 1.4.
+  result<deleted_group> remove_group_topic(const group_name& group, const topic_name& topic);
 
   /// Moves a group, also while it has members: they finish what they are at, and go on there. No
   /// commit of theirs undoes it. `only_shows`: nothing is changed. Failures: group_not_exist;

@@ -13,6 +13,7 @@
 #include "messages/controlling.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
+#include "messages/lag.hpp"
 #include "messages/message_type.hpp"
 #include "messages/name_server.hpp"
 #include "messages/operations.hpp"
@@ -168,6 +169,7 @@ struct group_overview {
   std::vector<group_summary> groups; ///< sorted by name
   std::vector<unreachable_broker> unreachable;
   std::vector<lane_status> lanes{}; ///< each parent is followed by its lanes
+  lag_details_table details{};      ///< without upper bounds from brokers before release 1.4
 
   // Programs written for version 0.1 use it as the vector of groups.
   operator std::vector<group_summary>() const { return groups; }
@@ -198,6 +200,7 @@ struct consumer_group {
   std::vector<lane_status> lanes{};
   std::int64_t rate_limit = 0; ///< messages per second; 0: none
   bool is_paused = false;
+  lag_details details{};
 
   using position = group_queue; ///< its name in version 0.1
   /// Messages that the group has not consumed yet.

@@ -9,6 +9,7 @@
 #include "messages/codec/group_json.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/lag_requests.hpp"
 #include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 
@@ -29,7 +30,11 @@ template <class Reply, class Request>
 poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request) {
   auto [masters, missing] = cluster.find_masters();
   poll<Reply> result{{}, std::move(missing)};
-  auto answers = cluster.ask_all<Reply>(masters, request);
+  std::vector<caf::expected<Reply>> answers;
+  if constexpr (std::is_same_v<Request, get_lag>)
+    answers = lag_reports_of(cluster, masters, request);
+  else
+    answers = cluster.ask_all<Reply>(masters, request);
   for (std::size_t i = 0; i < masters.size(); ++i) {
     const auto& broker = masters[i];
     if (answers[i]) result.responders.push_back(broker);
@@ -117,35 +122,50 @@ group_settings settings_at(const cluster_questions& cluster, const broker_info& 
 }
 
 group_overview groups(const cluster_questions& cluster, bool fresh) {
-  auto heard = ask_masters<group_list>(cluster, list_groups{fresh});
+  auto heard = ask_masters<lag_report>(cluster, get_lag{{}, fresh});
+  lag_details_table details;
   std::map<std::pair<group_name, bool>, group_summary> known;
   for (const auto& [broker, list] : heard.answers)
-    for (const auto& summary : list.groups) {
+    for (const auto& one : list.groups) {
+      const auto& summary = one.group.summary;
+      if (summary.consumers) add_details(one.details, details[summary.group]);
       if (!summary.consumers && summary.members == 0) continue; // it has ended
       auto [entry, is_new] = known.try_emplace({summary.group, summary.consumers}, summary);
       if (!is_new) add(summary, entry->second);
     }
-  group_overview all{
-    {}, std::move(heard.unreachable), lanes_of(cluster, heard.responders, {}).groups};
+  if (!heard.unreachable.empty())
+    for (auto& [name, one] : details)
+      one.accuracy = lag_accuracy::unknown;
+  group_overview all{{},
+                     std::move(heard.unreachable),
+                     lanes_of(cluster, heard.responders, {}).groups,
+                     std::move(details)};
   for (auto& [name, summary] : known)
     all.groups.push_back(std::move(summary));
   return all;
 }
 
 consumer_group describe_group(const cluster_questions& cluster, const group_name& group) {
-  auto heard = ask_masters<group_description>(cluster, cafmq::describe_group{group, true});
+  if (group.value.empty()) refuse_unknown(group, {});
+  auto heard = ask_masters<lag_report>(cluster, get_lag{group, true});
+  std::erase_if(heard.answers, [](const auto& answer) { return answer.second.groups.empty(); });
   if (heard.answers.empty()) refuse_unknown(group, heard.unreachable);
-  const auto consumes = [](const auto& answer) { return answer.second.summary.consumers; };
+  const auto consumes = [](const auto& answer) {
+    return answer.second.groups.front().group.summary.consumers;
+  };
   if (std::ranges::any_of(heard.answers, consumes)) // elsewhere only producers may have the name
     std::erase_if(heard.answers, [&](const auto& answer) { return !consumes(answer); });
   consumer_group whole;
-  for (const auto& [broker, part] : heard.answers) {
+  for (const auto& [broker, report] : heard.answers) {
+    const auto& part = report.groups.front().group;
+    add_details(report.groups.front().details, whole.details);
     if (whole.summary.group.value.empty())
       whole.summary = part.summary;
     else
       add(part.summary, whole.summary);
     add(part, broker, whole);
   }
+  if (!heard.unreachable.empty()) whole.details.accuracy = lag_accuracy::unknown;
   whole.unreachable = std::move(heard.unreachable);
   auto flow = lanes_of(cluster, heard.responders, group);
   whole.lanes = std::move(flow.groups);
@@ -163,8 +183,8 @@ group_settings settings_of(const cluster_questions& cluster, const group_name& g
   return cluster.ask_broker<group_updated>(broker, cafmq::update_group{group}).settings;
 }
 
-group_settings update_group(const cluster_questions& cluster, const group_name& group,
-                            const group_alteration& change) {
+group_updated update_group(const cluster_questions& cluster, const group_name& group,
+                           const group_alteration& change) {
   configure_group request{group};
   if (change.retries) request.retry_times_max = *change.retries;
   if (change.may_consume) request.consume_enable = *change.may_consume ? 1 : 0;
@@ -177,12 +197,13 @@ group_settings update_group(const cluster_questions& cluster, const group_name& 
     request.attributes[rate_limit_attribute] =
       *change.rate_limit == 0 ? "" : std::to_string(*change.rate_limit);
   const bool is_for_any_release = !change.is_fifo && request.attributes.empty();
-  group_settings settings;
-  for (const auto& broker : cluster.masters())
-    settings = is_for_any_release
-                 ? cluster.ask_broker<group_updated>(broker, update_of(request)).settings
-                 : configure_group_on(cluster, broker, request).settings;
-  return settings;
+  group_updated whole{{}, true};
+  for (const auto& broker : cluster.masters()) {
+    auto one = is_for_any_release ? cluster.ask_broker<group_updated>(broker, update_of(request))
+                                  : configure_group_on(cluster, broker, request);
+    whole = {std::move(one.settings), whole.is_new && one.is_new};
+  }
+  return whole;
 }
 
 /// First looks for members everywhere, so that no part of a living group is deleted.

@@ -12,8 +12,8 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
 group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
                            const group_name& group);
 group_settings settings_of(const cluster_questions& cluster, const group_name& group);
-group_settings update_group(const cluster_questions& cluster, const group_name& group,
-                            const group_alteration& change);
+group_updated update_group(const cluster_questions& cluster, const group_name& group,
+                           const group_alteration& change);
 deleted_group delete_group(const cluster_questions& cluster, const group_name& group);
 
 lane_status update_lane(const cluster_questions& cluster, const group_name& parent,

@@ -212,12 +212,15 @@ std::string show_topic(page_ground& ground, const page_request& request) {
   for (const auto& group : seen->cluster.groups.groups)
     for (const auto& lag : group.topics)
       if (lag.topic == topic)
-        groups.push_back(json_line{}
-                           .text("group", group.group.value)
-                           .number("lag", lag.messages)
-                           .number("waitingSince", lag.waiting_since)
-                           .number("members", group.members)
-                           .str());
+        groups.push_back(
+          json_line{}
+            .text("group", group.group.value)
+            .number("lag", lag.messages)
+            .number("waitingSince", lag.waiting_since)
+            .number("members", group.members)
+            .text("lagAccuracy",
+                  accuracy_name(details_of(seen->cluster.groups.details, group).accuracy))
+            .str());
   const auto flow = ground.watch.rates().of(topic);
   return json_line{}
     .text("topic", topic.value)
@@ -251,7 +254,8 @@ std::string show_groups(page_ground& ground, const page_request& request) {
   std::erase_if(groups,
                 [&](const group_summary& group) { return !matches(group.group.value, like); });
   const auto sort = request.field_or("sort", "trouble");
-  sort_by_trouble(groups, seen->at);
+  const auto& details = seen->cluster.groups.details;
+  sort_by_trouble(groups, seen->at, details);
   if (sort == "lag") std::ranges::stable_sort(groups, std::greater{}, &group_summary::lag);
   if (sort == "age")
     std::ranges::stable_sort(groups, {}, [](const group_summary& group) {
@@ -267,7 +271,10 @@ std::string show_groups(page_ground& ground, const page_request& request) {
   return json_line{}
     .number("total", total)
     .number("at", seen->at)
-    .raw("groups", array_of(groups, [&](const auto& one) { return json_of(one, seen->at); }))
+    .raw("groups", array_of(groups,
+                            [&](const auto& one) {
+                              return json_of(one, seen->at, details_of(details, one).accuracy);
+                            }))
     .raw("unreachable", unreachable_masters(ground))
     .str();
 }

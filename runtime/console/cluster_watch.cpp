@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/support/thread_name.hpp"
+#include "runtime/admin/reports/group_findings.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::web {
@@ -17,6 +18,12 @@ constexpr auto between_watched_looks = 2s;
 /// Pages ask again every few seconds; after this nobody looks any more.
 constexpr auto attention = 15s;
 constexpr auto first_look_limit = 4s;
+
+/// While nobody looks, groups and topics only feed the charts. So their cost per second is limited.
+std::chrono::milliseconds unwatched_pause(std::size_t groups) {
+  constexpr std::size_t groups_max = 3'000;
+  return 20ms * static_cast<int>(std::min(groups, groups_max));
+}
 
 } // namespace
 
@@ -33,7 +40,7 @@ cluster_watch::~cluster_watch() {
   thread_.join();
 }
 
-std::shared_ptr<const cluster_look> cluster_watch::look() {
+std::shared_ptr<const cluster_look> cluster_watch::look(bool with_groups) {
   auto seen = std::make_shared<cluster_look>();
   auto report = look_at(cluster_);
   seen->at = system_wall_clock()();
@@ -42,7 +49,11 @@ std::shared_ptr<const cluster_look> cluster_watch::look() {
     return seen;
   }
   seen->cluster.report = *std::move(report);
-  if (auto groups = cluster_.groups(false)) seen->cluster.groups = *std::move(groups);
+  if (!with_groups) return seen;
+  if (auto groups = cluster_.groups(false)) {
+    seen->cluster.groups = *std::move(groups);
+    seen->cluster.transactions = transactions_to_examine(cluster_, seen->cluster.report);
+  }
   count_dead_letters();
   seen->cluster.dead_letters = dead_letters_;
   return seen;
@@ -64,25 +75,32 @@ void cluster_watch::count_dead_letters() {
 void cluster_watch::run() {
   name_this_thread("console.poll");
   std::unique_lock lock{mutex_};
+  std::chrono::steady_clock::time_point groups_due{};
+  const auto is_watched = [this] { return std::chrono::steady_clock::now() - asked_ < attention; };
   while (!ends_) {
+    const bool with_groups = is_watched() || std::chrono::steady_clock::now() >= groups_due;
     lock.unlock();
-    auto seen = look();
+    auto seen = look(with_groups);
     lock.lock();
-    if (seen->problem.empty()) {
-      history_.add(seen->cluster.report, seen->at);
-      lags_.add(seen->cluster.groups.groups, seen->at);
-    }
-    latest_ = std::move(seen);
-    changed_.notify_all();
     const auto begin = std::chrono::steady_clock::now();
-    lock.unlock();
-    const auto counted = cluster_.traffic();
-    lock.lock();
-    if (counted) rates_.add(*counted, std::chrono::steady_clock::now());
+    if (seen->problem.empty()) history_.add(seen->cluster.report, seen->at);
+    has_skipped_groups_ = !with_groups;
+    if (with_groups) {
+      const auto& all = seen->cluster.groups;
+      if (seen->problem.empty()) lags_.add(all.groups, seen->at, all.details);
+      groups_due = begin + unwatched_pause(all.groups.size());
+      latest_ = std::move(seen);
+      changed_.notify_all();
+      lock.unlock();
+      const auto counted = cluster_.traffic();
+      lock.lock();
+      if (counted) rates_.add(*counted, std::chrono::steady_clock::now());
+    }
     const auto is_due = [&] {
-      const auto now = std::chrono::steady_clock::now();
+      const auto waited = std::chrono::steady_clock::now() - begin;
       return ends_
-             || now - begin >= (now - asked_ < attention ? between_watched_looks : between_looks);
+             || (is_watched() ? has_skipped_groups_ || waited >= between_watched_looks
+                              : waited >= between_looks);
     };
     while (!is_due())
       changed_.wait_for(lock, between_watched_looks);
@@ -92,7 +110,9 @@ void cluster_watch::run() {
 std::shared_ptr<const cluster_look> cluster_watch::latest() {
   std::unique_lock lock{mutex_};
   asked_ = std::chrono::steady_clock::now();
-  changed_.wait_for(lock, first_look_limit, [this] { return latest_ != nullptr || ends_; });
+  if (has_skipped_groups_) changed_.notify_all();
+  changed_.wait_for(lock, first_look_limit,
+                    [this] { return (latest_ != nullptr && !has_skipped_groups_) || ends_; });
   if (latest_) return latest_;
   auto nothing = std::make_shared<cluster_look>();
   nothing->problem = "the cluster has not responded yet";

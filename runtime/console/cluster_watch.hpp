@@ -34,7 +34,7 @@ public:
   admin& cluster() { return cluster_; }
   const client& link() const { return client_; }
 
-  /// Waits for the first look only.
+  /// Waits for the first look, and for the first with groups after a pause.
   std::shared_ptr<const cluster_look> latest();
   cluster_history history();
   /// How the lag of a group went after `since`, the oldest first.
@@ -43,7 +43,7 @@ public:
 
 private:
   void run();
-  std::shared_ptr<const cluster_look> look();
+  std::shared_ptr<const cluster_look> look(bool with_groups);
   void count_dead_letters();
 
   client client_;
@@ -56,6 +56,7 @@ private:
   traffic_rates rates_;
   std::chrono::steady_clock::time_point asked_{}; ///< when somebody wanted to know last
   bool ends_ = false;
+  bool has_skipped_groups_ = false; ///< so `latest_` is older than the last look
   // Of the thread alone:
   std::vector<dead_letter_count> dead_letters_;
   /// Not at the first look, for which somebody may wait.

@@ -329,14 +329,14 @@ void console_server::inside::add_routes() {
              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
   server.Get("/ready", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      const auto why = ready.probe([&](auto patience) { return running.figures(patience); });
+      const auto why = ready.probe([&](auto patience) { return running.metrics(patience, 0s); });
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });
   });
   server.Get("/metrics", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      to.set_content(metrics_text(running.figures(250ms), system_wall_clock()()),
+      to.set_content(metrics_text(running.metrics(250ms, 1500ms), system_wall_clock()()),
                      "text/plain; version=0.0.4; charset=utf-8");
     });
   });

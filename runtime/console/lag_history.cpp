@@ -13,7 +13,8 @@ constexpr std::size_t moments_max = 360;
 
 } // namespace
 
-void lag_history::add(const std::vector<group_summary>& groups, wall_time_ms now) {
+void lag_history::add(const std::vector<group_summary>& groups, wall_time_ms now,
+                      const lag_details_table& details) {
   if (now - taken_at_ < between_moments_ms && now >= taken_at_) return;
   taken_at_ = now;
   std::map<group_name, std::deque<lag_moment>> still_there;
@@ -22,6 +23,7 @@ void lag_history::add(const std::vector<group_summary>& groups, wall_time_ms now
     auto& moments = still_there[group.group];
     if (const auto known = groups_.find(group.group); known != groups_.end())
       moments = std::move(known->second);
+    if (details_of(details, group).accuracy == lag_accuracy::unknown) continue;
     if (moments.size() == moments_max) moments.pop_front();
     moments.push_back({now, group.lag});
   }

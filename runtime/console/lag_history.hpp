@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "messages/admin.hpp"
+#include "messages/lag.hpp"
 
 namespace cafmq::web {
 
@@ -20,8 +20,9 @@ struct lag_moment {
 /// is.
 class lag_history {
 public:
-  /// More often than every ten seconds it takes nothing.
-  void add(const std::vector<group_summary>& groups, wall_time_ms now);
+  /// More often than every ten seconds it takes nothing. An unknown lag is left out.
+  void add(const std::vector<group_summary>& groups, wall_time_ms now,
+           const lag_details_table& details = {});
   /// After `since`, the oldest first.
   std::vector<lag_moment> of(const group_name& group, wall_time_ms since) const;
 

@@ -24,9 +24,9 @@ std::optional<Answer> answer_of(Asked& asked) {
 
 /// A broker that refuses has no groups: it is a slave, and another one tells their lag.
 template <class Asked>
-std::optional<group_list> groups_in(Asked& asked) {
-  std::optional<group_list> heard;
-  asked.receive([&](group_list& answer) { heard = std::move(answer); },
+std::optional<lag_snapshot> groups_in(Asked& asked) {
+  std::optional<lag_snapshot> heard;
+  asked.receive([&](lag_snapshot& answer) { heard = std::move(answer); },
                 [&](const caf::error& why) {
                   if (code_of(why) != errc::request_timeout) heard.emplace();
                 });
@@ -51,35 +51,59 @@ void figures_desk::count(broker_figures& found) const {
     found.age = std::chrono::ceil<std::chrono::milliseconds>(now - log.next_due);
 }
 
-void figures_desk::remember(std::optional<broker_status> status, std::optional<group_list> groups,
-                            broker_figures& found) {
+void figures_desk::remember(std::optional<broker_status> status, broker_figures& found) {
   const auto now = std::chrono::steady_clock::now();
   std::lock_guard lock{mutex_};
-  if (groups) groups_ = std::move(groups->groups);
   if (status) {
     status_ = std::move(status);
     heard_ = now;
   }
   found.status = status_;
-  found.groups = groups_;
   if (status_)
     found.age = std::max(found.age, std::chrono::ceil<std::chrono::milliseconds>(now - heard_));
 }
 
+void figures_desk::remember(std::optional<lag_snapshot> groups, broker_figures& found) {
+  const auto now = std::chrono::steady_clock::now();
+  const auto at_best = groups ? lag_accuracy::exact : lag_accuracy::estimated;
+  std::lock_guard lock{mutex_};
+  if (groups) {
+    groups_ = std::move(*groups);
+    groups_heard_ = now;
+  }
+  if (groups_.groups.empty()) return;
+  found.lag_age =
+    groups_.age
+    + std::chrono::ceil<std::chrono::milliseconds>(std::max(now, groups_heard_) - groups_heard_);
+  found.groups.reserve(groups_.groups.size());
+  for (const auto& one : groups_.groups) {
+    const auto& summary = found.groups.emplace_back(one->group.summary);
+    if (summary.consumers)
+      found.details[summary.group] = {std::max(one->details.accuracy, at_best),
+                                      one->details.topics};
+  }
+}
+
 /// All are asked before any is waited for. The log is not asked: it may hang with its disk.
-node_figures figures_desk::look(std::chrono::milliseconds patience) {
+node_figures figures_desk::look(std::chrono::milliseconds patience,
+                                std::chrono::milliseconds for_groups) {
   visit here;
   node_figures found;
   found.machine = look_at_machine(0);
   caf::scoped_actor self{system_};
-  const auto ask = [&](const auto& role, const auto& question) {
-    std::optional<decltype(self->request(role, patience, question))> asked;
-    if (role) asked.emplace(self->request(role, patience, question));
+  const auto ask_within = [&](auto limit, const auto& role, const auto& question) {
+    std::optional<decltype(self->request(role, limit, question))> asked;
+    if (role) asked.emplace(self->request(role, limit, question));
     return asked;
   };
+  const auto ask = [&](const auto& role, const auto& question) {
+    return ask_within(patience, role, question);
+  };
   auto status = ask(roles_.broker, get_broker_status{.asks_log = false});
-  auto groups = ask(roles_.broker, list_groups{});
-  auto lanes = ask(caf::actor_cast<group_flow_handle>(roles_.broker), describe_lanes{});
+  const auto with_groups = for_groups.count() > 0 ? roles_.broker : broker_handle{};
+  auto lanes = ask(caf::actor_cast<group_flow_handle>(with_groups), describe_lanes{});
+  auto groups = ask_within(for_groups, caf::actor_cast<lag_snapshot_handle>(with_groups),
+                           get_lag_snapshot{.patience = for_groups / 2});
   auto in_force = ask(roles_.broker, get_settings{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
   auto reach =
@@ -91,8 +115,9 @@ node_figures figures_desk::look(std::chrono::milliseconds patience) {
     auto heard = answer_of<broker_status>(*status);
     if (!heard) found.silent.emplace_back("broker");
     if (found.broker->age > report_delay_max) found.silent.emplace_back("store");
-    remember(std::move(heard), groups_in(*groups), *found.broker);
-    if (auto report = answer_of<lane_report>(*lanes))
+    if (groups) remember(heard ? groups_in(*groups) : std::nullopt, *found.broker);
+    remember(std::move(heard), *found.broker);
+    if (auto report = lanes ? answer_of<lane_report>(*lanes) : std::nullopt)
       found.broker->lanes = std::move(report->groups);
     if (auto found_settings = answer_of<broker_settings>(*in_force))
       found.broker->settings = std::move(*found_settings);

@@ -8,6 +8,7 @@
 
 #include "actors/broker/load.hpp"
 #include "messages/handles.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "runtime/metrics/node_figures.hpp"
 
 namespace cafmq {
@@ -26,22 +27,25 @@ public:
   figures_desk(caf::actor_system& system, roles watched)
       : system_(system), roles_(std::move(watched)) {}
 
-  node_figures look(std::chrono::milliseconds patience);
+  node_figures look(std::chrono::milliseconds patience) { return look(patience, patience); }
+  /// A broker that responds in time gets `for_groups` from the start for their lag; 0: no groups.
+  node_figures look(std::chrono::milliseconds patience, std::chrono::milliseconds for_groups);
 
 private:
   using time_point = std::chrono::steady_clock::time_point;
 
   void count(broker_figures& found) const;
   /// Takes what a broker has said, if anything, and shows what it has said last.
-  void remember(std::optional<broker_status> status, std::optional<group_list> groups,
-                broker_figures& found);
+  void remember(std::optional<broker_status> status, broker_figures& found);
+  void remember(std::optional<lag_snapshot> groups, broker_figures& found);
 
   caf::actor_system& system_;
   roles roles_;
   std::mutex mutex_;
   std::optional<broker_status> status_; ///< as it was heard last, and so are the groups
-  std::vector<group_summary> groups_;
+  lag_snapshot groups_;
   time_point heard_{};
+  time_point groups_heard_{};
 };
 
 } // namespace cafmq

@@ -160,17 +160,19 @@ void add_dead_letters(family_list& to, const broker_figures& broker) {
 void add_lag(family_list& to, const topic_lag& lag, const labels& whose, wall_time_ms now) {
   to.gauge("rocketmq_consumer_lag_messages", "Messages that a group has not consumed yet",
            static_cast<double>(lag.messages), whose);
-  to.gauge("rocketmq_consumer_lag_latency_milliseconds",
-           "Age of the oldest message that a group has not consumed yet",
-           age_of(lag.waiting_since, now), whose);
+  if (lag.messages == 0 || lag.waiting_since != 0) // an unknown age is not 0
+    to.gauge("rocketmq_consumer_lag_latency_milliseconds",
+             "Age of the oldest message that a group has not consumed yet",
+             age_of(lag.waiting_since, now), whose);
   to.gauge("rocketmq_consumer_inflight_messages",
            "Messages that were delivered to consumers, and are not committed yet",
            static_cast<double>(lag.messages - lag.ready), whose);
   to.gauge("rocketmq_consumer_ready_messages", "Messages that were not delivered to a consumer yet",
            static_cast<double>(lag.ready), whose);
-  to.gauge("rocketmq_consumer_queueing_latency_milliseconds",
-           "Age of the oldest message that was not delivered to a consumer yet",
-           age_of(lag.ready_since, now), whose);
+  if (lag.ready == 0 || lag.ready_since != 0)
+    to.gauge("rocketmq_consumer_queueing_latency_milliseconds",
+             "Age of the oldest message that was not delivered to a consumer yet",
+             age_of(lag.ready_since, now), whose);
 }
 
 void add_lanes(family_list& to, const std::vector<lane_status>& groups) {
@@ -181,7 +183,7 @@ void add_lanes(family_list& to, const std::vector<lane_status>& groups) {
     to.count("cafmq_lane_failures_total",
              "Retries, redeliveries and dead letters of a lane or its parent",
              static_cast<double>(one.failed.total), name);
-    to.gauge("cafmq_lane_lag_messages", "Offsets by which a lane or its parent is behind",
+    to.gauge("cafmq_lane_lag_messages", "Unfinished messages of a lane or its parent",
              static_cast<double>(one.lag), name);
     if (one.state != lane_state::parent)
       to.gauge("cafmq_lane_percent", "Share of the keys that a lane gets; 0 unless it is open",
@@ -189,19 +191,25 @@ void add_lanes(family_list& to, const std::vector<lane_status>& groups) {
   }
 }
 
-void add_groups(family_list& to, const std::vector<group_summary>& groups, const name_labels& names,
+void add_groups(family_list& to, const broker_figures& broker, const name_labels& names,
                 wall_time_ms now) {
   double producers = 0;
-  for (const auto& group : groups) {
+  for (const auto& group : broker.groups) {
     if (!group.consumers) {
       producers += group.members;
       continue;
     }
     const labels name{{"consumer_group", group.group.value}};
+    if (group.model == message_model::clustering) {
+      const auto accuracy = details_of(broker.details, group).accuracy;
+      to.gauge("cafmq_consumer_lag_accuracy", "0: the lag is exact, 1: estimated, 2: unknown",
+               static_cast<int>(accuracy), name);
+      if (accuracy == lag_accuracy::unknown) continue;
+    }
     to.gauge("rocketmq_consumer_connections", "Members of a consumer group", group.members,
              group_labels(group.group.value));
     to.gauge("cafmq_consumer_stuck_queues",
-             "Queues with waiting messages of which none was consumed for a minute",
+             "Queues with waiting messages of which none was finished for a minute",
              group.stuck_queues, name);
     to.gauge("cafmq_consumer_subscription_sets",
              "Above 1: members of the group subscribe to different messages, and some are lost",
@@ -209,6 +217,8 @@ void add_groups(family_list& to, const std::vector<group_summary>& groups, const
     for (const auto& lag : group.topics)
       add_lag(to, lag, names.of(lag.topic, group.group), now);
   }
+  to.gauge("cafmq_consumer_lag_age_seconds", "Age of the oldest lag in this scrape",
+           static_cast<double>(broker.lag_age.count()) / ms_a_second);
   to.gauge("rocketmq_producer_connections", "Members of producer groups", producers);
 }
 
@@ -340,13 +350,13 @@ void add_broker(family_list& to, const broker_figures& broker, wall_time_ms now)
                "and replication",
                {duration_counts::limits_us, sends.counts, sends.total_us, us_a_second});
   to.gauge("cafmq_figures_age_seconds",
-           "Age of the group, replication and disk metrics; above 10, the broker is hung",
+           "Age of the replication and disk metrics; above 10, the broker is hung",
            static_cast<double>(broker.age.count()) / ms_a_second);
   name_labels names;
   if (broker.status) names = {broker.status->cluster, broker.status->broker};
   add_traffic(to, broker.traffic, names);
   add_dead_letters(to, broker);
-  add_groups(to, broker.groups, names, now);
+  add_groups(to, broker, names, now);
   add_lanes(to, broker.lanes);
   add_learners(to, broker.learners);
   if (!broker.status) return;

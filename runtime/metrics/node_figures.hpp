@@ -9,6 +9,7 @@
 #include "messages/controlling.hpp"
 #include "messages/figures.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/lag.hpp"
 #include "messages/name_server.hpp"
 #include "messages/reachability.hpp"
 #include "messages/sites.hpp"
@@ -39,6 +40,8 @@ struct broker_figures {
   std::vector<lane_status> lanes{};
   bool is_learner = false;
   std::vector<site_replica> learners{}; ///< itself, or those of the other site
+  lag_details_table details{};          ///< of `groups`
+  std::chrono::milliseconds lag_age{0}; ///< of the oldest lag in `groups`
 };
 
 struct node_figures {

@@ -24,6 +24,7 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::quorums: return system.message_types<quorum_handle>();
     case capability::site_reports: return system.message_types<site_registry_handle>();
     case capability::learners: return system.message_types<learner_source_handle>();
+    case capability::lag_reports: return system.message_types<lag_report_handle>();
     case capability::elections: break;
   }
   return system.message_types<election_handle>();
@@ -37,7 +38,8 @@ capability_set capabilities_in(const caf::actor_system& system,
         capability::definitions, capability::topic_recall, capability::queue_layouts,
         capability::group_flow, capability::scheduled_listing, capability::zones,
         capability::replica_probes, capability::reachability, capability::quorums,
-        capability::pop_reclaims, capability::site_reports, capability::learners})
+        capability::pop_reclaims, capability::site_reports, capability::learners,
+        capability::lag_reports})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }

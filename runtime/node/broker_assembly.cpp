@@ -14,6 +14,7 @@
 #include "actors/broker/deferred/transaction/transaction_actor.hpp"
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "actors/broker/drain/drain_actor.hpp"
+#include "actors/broker/lag/lag_monitor_actor.hpp"
 #include "actors/broker/light/light_queues_actor.hpp"
 #include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/message_queue_actor.hpp"
@@ -91,9 +92,9 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
 auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const log_past& past, const broker_parts& of, const read_budgets& reads,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
-          counters = of.counters, takeover = of.lossy_takeover](
-           caf::actor_system& in, group_progress stored, const group_host_handle& host_of) {
+  return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters,
+          takeover = of.lossy_takeover](caf::actor_system& in, group_progress stored,
+                                        const group_host_handle& host_of) {
     const auto given = [counters, group = stored.group](const local_queue& queue) {
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->given(group, queue.id) : queue_offset{};
@@ -109,7 +110,7 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
     auto group_actor = spawn_consumer_group(
       in, config,
       {stored.group, std::move(stored.offsets), metadata, host_of,
-       [view](const local_queue& queue) { return view->offsets(queue); }, clock, past, cold,
+       [view](const local_queue& queue) { return view->offsets(queue); }, clock, past,
        std::move(stored.owners), std::move(stored.popped), given,
        [view](const local_queue& queue) { return view->retention(queue); },
        [counters](const topic_name& topic) { return counters->read_queues.of(topic); }, *takeover,
@@ -121,6 +122,19 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        first_read, note_skipped});
     owned->push_back(group_actor.address());
     return group_actor;
+  };
+}
+
+auto lag_monitor_maker(const std::shared_ptr<const store_view>& view, const broker_parts& of,
+                       const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  const lag_sources sources{
+    [view](const local_queue& queue) { return view->offsets(queue); },
+    [counters = of.counters](const topic_name& topic) { return counters->read_queues.of(topic); }};
+  return [=, cold = of.cold_reader, clock = of.clock](caf::actor_system& in,
+                                                      const lag_host_handle& broker) {
+    auto made = spawn_lag_monitor(in, {broker, cold, sources, clock});
+    owned->push_back(made.address());
+    return made;
   };
 }
 
@@ -407,6 +421,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
     queue_maker(config, view, parts, ports.disk_home, readers_, ports.reads.responses);
   parts.make_consumer_group = group_maker(config, view, past, parts, ports.reads, owned_);
   parts.make_group_reader = spawn_group_reader;
+  parts.make_lag_monitor = lag_monitor_maker(view, parts, owned_);
   add_stored_queues(view, parts);
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);

@@ -198,8 +198,8 @@ public:
     return problem;
   }
   failure_report& report() { return *report_; }
-  node_figures figures(std::chrono::milliseconds patience) {
-    return figures_ ? figures_->look(patience) : node_figures{};
+  node_figures figures(std::chrono::milliseconds patience, std::chrono::milliseconds for_groups) {
+    return figures_ ? figures_->look(patience, for_groups) : node_figures{};
   }
 
 private:
@@ -375,7 +375,12 @@ std::uint16_t node::name_server_port() const { return running_->name_server_port
 std::uint16_t node::broker_port() const { return running_->broker_port(); }
 
 node_figures node::figures(std::chrono::milliseconds patience) const {
-  return running_->figures(patience);
+  return running_->figures(patience, patience);
+}
+
+node_metrics node::metrics(std::chrono::milliseconds patience,
+                           std::chrono::milliseconds for_groups) const {
+  return running_->figures(patience, for_groups);
 }
 
 void node::on_failure(std::function<void(const std::string&)> report) {

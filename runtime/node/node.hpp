@@ -66,6 +66,9 @@ public:
   node_metrics metrics(std::chrono::milliseconds patience) const { return figures(patience); }
   /// The same as metrics().
   node_figures figures(std::chrono::milliseconds patience) const;
+  /// With another limit for the lag of the groups; 0 leaves the groups out.
+  node_metrics metrics(std::chrono::milliseconds patience,
+                       std::chrono::milliseconds for_groups) const;
 
   /// Calls `report` with a sentence when a role ends by itself, for example because its disk
   /// failed; at once, if that has happened. Called from a thread of the node: it must not stop it.

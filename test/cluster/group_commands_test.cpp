@@ -22,6 +22,7 @@ TEST_CASE("group: a dead broker hides no lag, and a deleted group is gone everyw
   nodes.kill("broker-b");
   const auto list = nodes.ask({"group", "list"}, 1);
   CHECK(list.at(0).at("group") == "billing"); // what the other broker says
+  CHECK(list.at(0).at("lagAccuracy") == "unknown");
   const auto shown = nodes.ask({"group", "show", "billing"}, 1).at(0);
   CHECK(shown.at("queues").size() == 1);
   CHECK(shown.at("unreachableBrokers") == json{"broker-b"});

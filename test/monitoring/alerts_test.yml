@@ -152,6 +152,20 @@ tests:
         exp_samples: [] # alertname: CafmqGroupStuck
   - interval: 1m
     input_series:
+      - {series: 'cafmq_consumer_lag_accuracy{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",consumer_group="mail"}', values: '2x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqLagUnknown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqLagUnknown
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_consumer_lag_accuracy{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",consumer_group="mail"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqLagUnknown",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqLagUnknown
+  - interval: 1m
+    input_series:
       - {series: 'rocketmq_consumer_lag_latency_milliseconds{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",topic="orders",is_system="false",consumer_group="mail",is_retry="false"}', values: '600000x40'}
     promql_expr_test:
       - expr: count(ALERTS{alertname="CafmqGroupLate",alertstate="firing"})

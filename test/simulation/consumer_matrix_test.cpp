@@ -381,9 +381,10 @@ const names other_commands{
   "cluster restart", "cluster rollout", "cluster stop",
   // It only writes files.
   "cluster init",
-  // One makes the kinds, one needs a group without consumers, and the others store ordinary
+  // One makes the kinds, two need a topic without consumers, and the others store ordinary
   // messages.
-  "group set", "group delete", "transaction resolve", "key put", "key delete"};
+  "group set", "group delete", "group remove-topic", "transaction resolve", "key put",
+  "key delete"};
 
 TEST_CASE("consumer matrix: every operation works for every kind of consumer") {
   for (const auto& what : operations)

@@ -2,6 +2,7 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
+#include "actors/broker/lag/lag_monitor_actor.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
@@ -77,9 +78,11 @@ message_queue_handle::behavior_type queue_stand_in(message_queue_handle::pointer
   };
 }
 
-consumer_group_handle::behavior_type group_stand_in(consumer_group_handle::pointer self,
-                                                    group_name group, group_host_handle host,
-                                                    metadata_store_handle metadata, behind seen) {
+using stand_in_group = consumer_group_handle::extend_with<publishing_group_handle>;
+
+stand_in_group::behavior_type group_stand_in(stand_in_group::pointer self, group_name group,
+                                             group_host_handle host, metadata_store_handle metadata,
+                                             behind seen) {
   make_safe(self);
   auto summary = [=] {
     group_summary result;
@@ -119,6 +122,10 @@ consumer_group_handle::behavior_type group_stand_in(consumer_group_handle::point
       return group_description{summary(), {}, {}};
     },
     [=](const get_group_summary&) -> caf::result<group_summary> { return summary(); },
+    [=](const publish_group&) {
+      return group_publication{
+        std::make_shared<const published_group>(published_group{{summary(), {}, {}}})};
+    },
     refuse<popped_messages, pop_messages>(),
     refuse<popped_settled, settle_popped>(),
   };
@@ -248,6 +255,9 @@ void broker_stage::start_broker() {
     return known->groups.back();
   };
   parts.make_group_reader = spawn_group_reader;
+  parts.make_lag_monitor = [](caf::actor_system& in, const lag_host_handle& front_door) {
+    return spawn_lag_monitor(in, {front_door, {}, {}, [] { return wall_time_ms{0}; }});
+  };
   parts.make_producer_group = [settings = config](caf::actor_system& where,
                                                   const group_name& group) {
     return spawn_producer_group(where, settings, group);

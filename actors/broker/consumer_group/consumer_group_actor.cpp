@@ -251,7 +251,6 @@ void stop(pointer self, caf::error why) {
   refuse_pops(self, self->state.pops.lite.topic,
               make_error(errc::service_not_available,
                          "group " + self->state.parts.group.value + " has stopped on this broker"));
-  self->state.parts.cold_reader = nullptr; // who looks at the group is answered at once
   end_round(self);
   self->state.parts = {}; // the host holds this actor
   self->state.grants.clear();
@@ -288,6 +287,8 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const merge_progress& theirs) { merge(self, theirs); },
     [=](const reset_offsets& request) { return reset(self, request); },
     [=](const describe_group& request) { return describe(self, request.fresh); },
+    [=](const publish_group& request) { return publish(self, request.fresh); },
+    [=](const remove_group_topic& request) { return remove_topic(self, request.topic); },
     [=](const get_group_summary& request) { return summarize(self, request.fresh); },
     [=](pop_messages& wanted) { return pop(self, wanted); },
     [=](const settle_popped& request) { return settle_pops(self, request); },

@@ -23,8 +23,7 @@ struct consumer_group_parts {
   group_host_handle host;                                 ///< asked for the queues of topics
   std::function<queue_bounds(const local_queue&)> bounds; ///< for the lag in descriptions
   wall_clock clock;
-  log_past past{};                  ///< what has become of offsets of earlier lives of the log
-  cold_reader_handle cold_reader{}; ///< knows how old messages are; null: nobody does
+  log_past past{}; ///< what has become of offsets of earlier lives of the log
   /// Members that had queues at another broker of this name. Each gets its own back, if it comes.
   std::vector<queue_owner> former_owners{};
   std::vector<pop_progress> popped{}; ///< what members had popped there

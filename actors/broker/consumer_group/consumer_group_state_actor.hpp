@@ -22,6 +22,7 @@
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "actors/broker/consumer_group/unsaved_pops.hpp"
 #include "actors/broker/group_messages.hpp"
+#include "actors/broker/lag_messages.hpp"
 #include "actors/broker/read_messages.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/choosing_members.hpp"
@@ -71,6 +72,7 @@ using inbox =
                   chosen_queues(choose_queues), lite_topics_synced(sync_lite_topics),
                   popped_lite(pop_lite), unfinished_messages(get_unfinished), void(prepare_lane),
                   void(member_forwarded), void(read_policy_changed), popped_settled(reclaim_popped),
+                  group_publication(publish_group), offsets_committed(remove_group_topic),
                   void(confirm_again)>;
 
 using log_waiter = std::function<void(const caf::error&)>;
@@ -174,7 +176,7 @@ struct consumer_group_state {
   std::map<std::pair<local_queue, pull_purpose>, grant_pointer> grants; ///< for the reads of pops
   commit_round round;
   /// Those who look at the group, and wait for the members' commits.
-  std::vector<std::function<void(const group_description&)>> onlookers;
+  std::vector<std::function<void(const group_publication&)>> onlookers;
 };
 
 using pointer = inbox::stateful_pointer<consumer_group_state>;

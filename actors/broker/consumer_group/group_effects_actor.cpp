@@ -50,6 +50,7 @@ void watch_deadline(pointer self) {
 }
 
 void apply_effects(pointer self) {
+  self->state.progress.outdate();
   auto effects = self->state.machine.take_effects();
   for (auto& notice : effects.notices)
     send_notice(self, notice);

@@ -34,6 +34,7 @@ void tell_offsets(pointer self) {
 }
 
 void save_soon(pointer self) {
+  self->state.progress.outdate();
   if (std::exchange(self->state.is_save_due, true)) return;
   self->state.unsaved_since = self->clock().now();
   self->delayed_send(self, save_delay, save_changes{});

@@ -414,6 +414,8 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
                                self->clock().now()))
     return false;
   note_change(self, *of);
+  if (request.outcome == pop_outcome::done)
+    self->state.progress.moved(receipt.queue, self->clock().now());
   if (request.outcome == pop_outcome::hopeless) read_given_up(self, receipt.queue, receipt.offset);
   return true;
 }

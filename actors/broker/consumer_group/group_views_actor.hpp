@@ -7,6 +7,8 @@ namespace cafmq::consumers {
 // What a consumer group shows to those who look at it. `fresh`: its members are asked to commit
 // first.
 
+caf::result<group_publication> publish(pointer self, bool fresh);
+/// For the broker itself, which needs members and offsets. Observers ask the lag monitor.
 caf::result<group_description> describe(pointer self, bool fresh);
 caf::result<group_summary> summarize(pointer self, bool fresh);
 

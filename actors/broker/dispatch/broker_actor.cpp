@@ -11,6 +11,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
@@ -69,7 +70,7 @@ void take_down(pointer self, const caf::down_msg& down) {
   if (bury_name_server(self, down.source) || bury_queue(self, down.source)
       || bury_delays(self, down.source) || bury_transactions(self, down.source)
       || bury_drain(self, down.source) || self->state.peers->forget(down.source)
-      || bury_reader(self->state, down.source))
+      || bury_lag_monitor(self->state, down.source) || bury_reader(self->state, down.source))
     return;
   bury_group(self, down.source);
 }
@@ -115,10 +116,6 @@ auto while_serving(pointer self, service wanted, caf::result<Reply> (*take)(poin
     if (auto refused = check_duty(self->state, wanted)) return refused;
     return take(self, request);
   };
-}
-
-caf::result<group_list> take_list(pointer self, const list_groups& request) {
-  return list_all_groups(self, request.fresh);
 }
 
 caf::result<layout_report> report_layout(pointer self, const get_layout& request) {
@@ -264,6 +261,11 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::writing, take_topic_recall),
     while_serving(self, service::groups, report_layout),
     while_serving(self, service::groups, report_lanes),
+    while_serving(self, service::groups, report_lag),
+    while_serving(self, service::groups, snapshot_lag),
+    while_serving(self, service::groups, find_group),
+    while_serving(self, service::writing, take_topic_removal),
+    [=](const filters_due& due) { save_filters(self, due.group); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
     while_serving(self, service::reading, grant_read),
     [=](const check_barrier& request) { return self->state.layouts->check(request); },

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/lag_messages.hpp"
 #include "actors/broker/load.hpp"
 #include "actors/broker/operation_messages.hpp"
 #include "actors/broker/read_messages.hpp"
@@ -84,6 +85,7 @@ struct broker_parts {
   std::function<group_reader_handle(caf::actor_system&, caf::execution_unit* home,
                                     const group_name&, const read_host_handle&)>
     make_group_reader;
+  std::function<lag_monitor_handle(caf::actor_system&, const lag_host_handle&)> make_lag_monitor;
   /// The broker sets it for `make_consumer_group`, as in `consumer_group_parts`. May be null.
   std::shared_ptr<std::optional<wall_time_ms>> lossy_takeover;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;

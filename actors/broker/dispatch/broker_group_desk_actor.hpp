@@ -27,6 +27,7 @@ struct group_desk {
     producer_group_handle producers;
     std::uint64_t producer_joins = 0; ///< that `producers` was given
     std::optional<caf::actor_clock::time_point> filters_stored{};
+    std::optional<std::vector<subscription>> unsaved_filters{}; ///< until `filters_due`
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
@@ -48,6 +49,7 @@ struct group_desk {
   std::map<group_name, std::map<topic_name, rate_meter>> send_backs;
 
   std::uint32_t priority_pops = 0;
+  lag_monitor_handle lag_monitor; ///< null until somebody looks
 
   /// As config/subscriptionGroup.json has them.
   void set_groups(std::map<group_name, group_settings> groups) {

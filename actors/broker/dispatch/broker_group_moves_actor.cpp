@@ -6,6 +6,7 @@
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
@@ -201,6 +202,7 @@ void close_groups(pointer self, const caf::error& why, std::function<void()> the
 }
 
 void end_groups(pointer self, const caf::error& why) {
+  end_lag_monitor(self);
   for (auto& [group, entry] : self->state.groups->entries) {
     for (auto& go_on : std::exchange(entry.waiting, {}))
       go_on(why);

@@ -7,6 +7,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
@@ -21,6 +22,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq::front_door {
 
@@ -69,6 +71,7 @@ void save_and_load(pointer self, const group_name& group) {
     .then(
       [=](const metadata_saved&) {
         self->state.groups->on_disk.try_emplace(group);
+        update_lag_monitor(self, std::set{group});
         load(self, group);
       },
       [=](caf::error& failure) { loaded(self, group, std::move(failure)); });
@@ -239,112 +242,34 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   return to_group<locked_queues>(self, request);
 }
 
-caf::result<group_description> describe(pointer self, const describe_group& request) {
-  auto& broker = self->state;
-  if (selects_messages(broker, request.group)) {
-    auto counted = self->make_response_promise<group_description>();
-    const auto fail = [=](const caf::error& why) mutable { counted.deliver(why); };
-    const auto count = [=](const group_description& group) {
-      count_own_lag(self, group,
-                    [to = counted](const group_description& own) mutable { to.deliver(own); });
-    };
-    with_group(self, request.group,
-               [=, refuse = fail](const caf::expected<consumer_group_handle>& actor) mutable {
-                 if (!actor) return refuse(actor.error());
-                 make_request(self, *actor, caf::infinite, request).then(count, refuse);
-               });
-    return counted;
-  }
-  if (settings_of(broker, request.group) != nullptr)
-    return to_group<group_description>(self, request);
-  auto found = broker.groups->entries.find(request.group);
-  if (found == broker.groups->entries.end() || !found->second.producers)
-    return no_group(broker, request.group);
-  auto promise = self->make_response_promise<group_description>();
-  make_request(self, found->second.producers, caf::infinite, get_group_summary{})
-    .then(
-      [promise](const group_summary& summary) mutable {
-        promise.deliver(group_description{summary, {}, {}});
-      },
-      [promise](caf::error& failure) mutable { promise.deliver(std::move(failure)); });
-  return promise;
-}
-
-namespace {
-
-/// A group that does not answer in time is listed without its members.
-constexpr std::chrono::seconds summary_limit{2};
-
-/// Collects what the groups say of themselves.
-struct group_census {
-  caf::typed_response_promise<group_list> promise;
-  std::map<std::pair<group_name, bool>, group_summary> found; ///< sorted
-  std::size_t open = 1;                                       ///< answers to come, and the asking
-
-  void add(const group_summary& summary) {
-    found.insert_or_assign({summary.group, summary.consumers}, summary);
-  }
-  void close_one() {
-    if (--open > 0) return;
-    group_list list;
-    for (auto& [key, summary] : found)
-      list.groups.push_back(std::move(summary));
-    promise.deliver(std::move(list));
-  }
-};
-
-} // namespace
-
-/// Also groups without members have a lag, which their actors know.
-caf::result<group_list> list_all_groups(pointer self, bool fresh) {
-  auto& broker = self->state;
-  auto all = std::make_shared<group_census>();
-  all->promise = self->make_response_promise<group_list>();
-  auto ask = [=](const auto& group) {
-    make_request(self, group, summary_limit, get_group_summary{fresh})
-      .then(
-        [all](const group_summary& summary) {
-          all->add(summary);
-          all->close_one();
-        },
-        [all](const caf::error&) { all->close_one(); });
-  };
-  for (const auto& [group, settings] : broker.groups->on_disk) {
-    group_summary unheard;
-    unheard.group = group;
-    all->add(unheard);
-    ++all->open;
-    with_group(self, group, [=, name = group](const caf::expected<consumer_group_handle>& actor) {
-      if (!actor) return all->close_one();
-      if (!selects_messages(self->state, name)) return ask(*actor);
-      const auto add = [all](const group_description& own) {
-        all->add(own.summary);
-        all->close_one();
-      };
-      make_request(self, *actor, summary_limit, describe_group{name, fresh})
-        .then([=](const group_description& found) { count_own_lag(self, found, add); },
-              [all](const caf::error&) { all->close_one(); });
-    });
-  }
-  for (const auto& [group, entry] : broker.groups->entries) {
-    if (!entry.producers) continue;
-    ++all->open;
-    ask(entry.producers);
-  }
-  auto promise = all->promise;
-  all->close_one();
-  return promise;
+caf::result<offsets_committed> take_topic_removal(pointer self, const remove_group_topic& request) {
+  const auto& broker = self->state;
+  if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
+  if (is_retry_topic(request.topic) || is_dead_letter_topic(request.topic))
+    return make_error(errc::invalid_parameter,
+                      "retry and dead-letter topics cannot be removed from a group; skip their "
+                      "messages with: cafmq group reset");
+  // A handover reads from the offsets of both sides.
+  if (const auto family = broker.lanes->family_of(request.group); family && !family->lanes.empty())
+    return make_error(
+      errc::no_permission,
+      "group " + request.group.value
+        + " is a lane or has lanes; close and delete the lanes before you remove a topic");
+  audit::native_change(self->system(), self->current_sender(), change_text(request));
+  return to_group<offsets_committed>(self, request);
 }
 
 void remember_group(pointer self, const group_name& group) {
   auto& broker = self->state;
   if (broker.groups->on_disk.size() >= groups_max || is_light_group(broker, group)) return;
   broker.groups->on_disk.try_emplace(group);
+  update_lag_monitor(self, std::set{group});
   make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then([](const metadata_saved&) {},
           [=](const caf::error& failure) {
             log::error("group-not-saved", "group ", group, " was not written: ", sentence(failure));
             self->state.groups->on_disk.erase(group);
+            update_lag_monitor(self, std::set{group});
           });
 }
 
@@ -380,6 +305,7 @@ bool bury_group(pointer self, const caf::actor_addr& who) {
     if (entry.producers && entry.producers.address() == who) {
       log::error("group-actor-died", "the actor of producer group ", group, " died");
       entry.producers = nullptr;
+      update_lag_monitor(self, std::set{group});
       return true;
     }
   }

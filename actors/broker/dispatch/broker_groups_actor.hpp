@@ -26,11 +26,10 @@ caf::result<group_joined> join_producers(pointer self, const join_producer_group
 caf::result<group_joined> join_producers_as_user(pointer self, const join_as_user& request);
 caf::result<group_left> leave_producers(pointer self, const leave_producer_group& request);
 void end_producer_group(pointer self, const producer_group_empty& idle);
-caf::result<group_description> describe(pointer self, const describe_group& request);
+caf::result<offsets_committed> take_topic_removal(pointer self, const remove_group_topic& request);
 /// Unless forced, not while it has members. After an error the group is still there, maybe without
 /// its offsets, and can be deleted again.
 caf::result<group_deleted> remove_group(pointer self, const delete_group& request);
-caf::result<group_list> list_all_groups(pointer self, bool fresh);
 
 /// Null for a group that is not on disk here.
 const group_settings* settings_of(const state& broker, const group_name& group);
@@ -50,6 +49,7 @@ std::int32_t known_groups(const state& broker);
 void note_ordered_consumer(pointer self, const group_name& group);
 /// Stores the filters of a member that has joined.
 void note_subscriptions(pointer self, const join_consumer_group& joined);
+void save_filters(pointer self, const group_name& group);
 /// An unknown group pulls and may: from now on it is known.
 void remember_group(pointer self, const group_name& group);
 /// A topic was deleted here: all groups forget their offsets in it.

@@ -2,6 +2,7 @@
 
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 
 // A producer group has an actor while it has members, and nothing is stored of it.
@@ -24,6 +25,7 @@ caf::result<group_joined> pass_join(pointer self, const Join& request) {
     self->monitor(entry.producers);
     self->send(caf::actor_cast<typed_handle<void(report_when_empty)>>(entry.producers),
                report_when_empty{});
+    update_lag_monitor(self, std::set{request.group});
   }
   ++entry.producer_joins;
   return self->delegate(caf::actor_cast<typed_handle<group_joined(Join)>>(entry.producers),
@@ -57,6 +59,7 @@ void end_producer_group(pointer self, const producer_group_empty& idle) {
   self->demonitor(entry.producers.address());
   self->send_exit(std::exchange(entry.producers, nullptr), caf::exit_reason::user_shutdown);
   if (!entry.consumers && !entry.is_loading && !entry.is_closed) entries.erase(found);
+  update_lag_monitor(self, std::set{idle.group});
 }
 
 } // namespace cafmq::front_door

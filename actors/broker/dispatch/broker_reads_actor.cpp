@@ -5,12 +5,12 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
-#include "actors/rules/read_selection.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/message_type.hpp"
@@ -249,33 +249,6 @@ caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& req
   return to_group<popped_settled>(self, request);
 }
 
-bool selects_messages(const state& broker, const group_name& group) {
-  const auto* settings = settings_of(broker, group);
-  return settings != nullptr
-         && (!settings->observed.filters.empty() || broker.lanes->family_of(group));
-}
-
-void count_own_lag(pointer self, const group_description& group,
-                   const std::function<void(const group_description&)>& done) {
-  constexpr std::size_t sources_max = 64;
-  const auto& name = group.summary.group;
-  count_lag request{group};
-  for (std::size_t i = 0; i < group.queues.size() && request.sources.size() < sources_max; ++i) {
-    const auto& queue = group.queues[i].queue;
-    const auto* topic = open_topic(self->state, queue.topic);
-    if (group.queues[i].lag() == 0 || topic == nullptr || queue.id.value >= topic->read_queues
-        || queue.topic.value.starts_with(light_prefix))
-      continue;
-    if (auto pull = selecting_pull(facts_of(self->state, name, *topic), group.summary, queue.id))
-      if (const auto actor = queue_actor(self, *topic, queue.id))
-        request.sources.push_back(
-          {i, std::move(*pull), {{}, lease_for(self->state, name, *topic), *actor}});
-  }
-  if (request.sources.empty() || !selects_messages(self->state, name)) return done(group);
-  make_request(self, reader_of(self, name), caf::infinite, std::move(request))
-    .then(done, [=](const caf::error&) { done(group); });
-}
-
 group_reader_handle reader_of(pointer self, const group_name& group) {
   auto& broker = self->state;
   const auto key = reader_key(broker, group);
@@ -319,6 +292,10 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
     if (const auto gone = reads.readers.extract(group)) end_reader(self, gone.mapped().actor);
   }
   if (concerns_lanes) changed.merge(broker.lanes->refresh());
+  auto touched = changed;
+  for (const auto& [group, former] : before)
+    touched.insert(group);
+  update_lag_monitor(self, touched);
   if (changed.empty()) return;
   for (const auto& group : changed) {
     reads.groups.erase(group);
@@ -334,6 +311,7 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
 
 void note_topic_change(pointer self, const topic_name& topic) {
   const auto& broker = self->state;
+  update_lag_monitor(self, topic);
   revoke_reads(broker, topic);
   const auto* config = open_topic(broker, topic);
   const bool is_readable = config != nullptr && config->readable()

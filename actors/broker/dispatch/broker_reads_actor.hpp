@@ -16,11 +16,6 @@ caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& r
 caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& request);
 caf::result<read_granted> grant_read(pointer self, const get_read_grant& request);
 
-/// Whether a filter or lanes may keep messages from the group.
-bool selects_messages(const state& broker, const group_name& group);
-/// Calls `done` with the lag of those that are for the group.
-void count_own_lag(pointer self, const group_description& group,
-                   const std::function<void(const group_description&)>& done);
 void take_skipped(pointer self, const group_skipped& news);
 
 /// Starts it if there is none. The groups that the broker does not know share one.

@@ -23,6 +23,7 @@
 //   broker_queues   sends and questions, on their way to the queues
 //   broker_topics   which topics there are, and their changes
 //   broker_groups   consumer and producer groups
+//   broker_lag      observers of groups, on their way to the lag monitor
 //   broker_routes   name servers: registration, and the routes that groups follow
 //   broker_admin    questions of tools, which asks the others
 //   broker_duty     master or slave, and what follows from it for the others
@@ -42,6 +43,10 @@ namespace cafmq::front_door {
 
 /// A reminder to itself: do what is due.
 struct tick {};
+/// Another one: store the filters of the group's last member.
+struct filters_due {
+  group_name group;
+};
 
 using inbox = extended_handle<
   broker_handle, scheduled_page(list_scheduled), duty_changed(change_duty),
@@ -61,7 +66,9 @@ using inbox = extended_handle<
   lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
   store_findings(get_store_findings), read_granted(get_read_grant),
   unfinished_messages(check_barrier), other_demands(exchange_demands),
-  learner_response(learner_request), site_replica(move_site), void(layout_reminder), void(tick)>;
+  learner_response(learner_request), site_replica(move_site), encoded_lag_report(get_lag),
+  lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor),
+  offsets_committed(remove_group_topic), void(filters_due), void(layout_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
@@ -121,3 +128,4 @@ void stop(pointer self, caf::error why);
 } // namespace cafmq::front_door
 
 CAFMQ_LOCAL_MESSAGE(cafmq::front_door::tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::front_door::filters_due)

@@ -3,6 +3,7 @@
 
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/read_selection.hpp"
@@ -64,20 +65,37 @@ void note_ordered_consumer(pointer self, const group_name& group) {
 }
 
 void note_subscriptions(pointer self, const join_consumer_group& joined) {
-  const auto* stored = settings_of(self->state, joined.group);
-  const auto before = stored == nullptr ? std::vector<subscription>{} : stored->observed.filters;
-  if (filters_after(before, joined.subscriptions) == before) return;
-  when_known(self, joined.group, [=](const group_settings& known) {
-    const auto entry = self->state.groups->entries.find(joined.group);
-    const auto now = self->clock().now();
-    if (entry == self->state.groups->entries.end()
-        || entry->second.filters_stored > now - filter_store_interval)
-      return;
-    entry->second.filters_stored = now;
-    auto observed = known.observed;
-    observed.filters = filters_after(observed.filters, joined.subscriptions);
-    store_observed(self, joined.group, observed);
-  });
+  const auto note = [self, group = joined.group,
+                     wanted = joined.subscriptions](const group_settings& known) {
+    const auto found = self->state.groups->entries.find(group);
+    if (found == self->state.groups->entries.end()) return;
+    auto& entry = found->second;
+    const auto& before = entry.unsaved_filters ? *entry.unsaved_filters : known.observed.filters;
+    auto filters = filters_after(before, wanted);
+    if (filters == before) return;
+    const bool is_scheduled = std::exchange(entry.unsaved_filters, std::move(filters)).has_value();
+    const auto earliest = self->clock().now() - filter_store_interval;
+    if (!entry.filters_stored || *entry.filters_stored <= earliest)
+      return save_filters(self, group);
+    if (!is_scheduled)
+      self->delayed_send(self, *entry.filters_stored - earliest, filters_due{group});
+    update_lag_monitor(self, std::set{group});
+  };
+  if (settings_of(self->state, joined.group) != nullptr
+      || !filters_after({}, joined.subscriptions).empty())
+    when_known(self, joined.group, note);
+}
+
+void save_filters(pointer self, const group_name& group) {
+  const auto* known = settings_of(self->state, group);
+  const auto found = self->state.groups->entries.find(group);
+  if (found == self->state.groups->entries.end()) return;
+  auto filters = std::exchange(found->second.unsaved_filters, std::nullopt);
+  if (known == nullptr || !filters) return;
+  found->second.filters_stored = self->clock().now();
+  auto observed = known->observed;
+  observed.filters = std::move(*filters);
+  store_observed(self, group, observed);
 }
 
 void take_skipped(pointer self, const group_skipped& news) {

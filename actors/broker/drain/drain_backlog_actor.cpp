@@ -101,24 +101,23 @@ void count_unread(pointer self, const topic_configs& all, const step& then) {
       next();
     });
   };
-  list_groups_of(
-    self, caf::actor_cast<broker_handle>(self->state.host), {true}, [=](const group_list& groups) {
-      auto& readers = self->state.readers;
-      readers.add(groups);
-      auto plan = plan_unread(self->state.config, all, groups, readers);
-      *unread = std::move(plan.counted);
-      std::vector<queue_range> ranges;
-      ranges.reserve(plan.whole.size());
-      for (auto& one : plan.whole)
-        ranges.push_back({std::move(one)});
-      for (const auto& topic : all.topics) // no group's lag includes a queue that is only written
-        if (topic.write_queues > topic.read_queues && readers.groups.contains(topic.topic))
-          ranges.push_back({{topic.topic, {}}, topic.read_queues});
-      in_turn(std::move(ranges), count_all_of, [=] {
-        self->state.status.unread = std::move(*unread);
-        then();
-      });
+  list_upper_bounds(self, [=](const group_list& groups) {
+    auto& readers = self->state.readers;
+    readers.add(groups);
+    auto plan = plan_unread(self->state.config, all, groups, readers);
+    *unread = std::move(plan.counted);
+    std::vector<queue_range> ranges;
+    ranges.reserve(plan.whole.size());
+    for (auto& one : plan.whole)
+      ranges.push_back({std::move(one)});
+    for (const auto& topic : all.topics) // no group's lag includes a queue that is only written
+      if (topic.write_queues > topic.read_queues && readers.groups.contains(topic.topic))
+        ranges.push_back({{topic.topic, {}}, topic.read_queues});
+    in_turn(std::move(ranges), count_all_of, [=] {
+      self->state.status.unread = std::move(*unread);
+      then();
     });
+  });
 }
 
 /// A message can pass from one count to another meanwhile, but not without a write to the log.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "actors/broker/drain/drain_state_actor.hpp"
+#include "messages/lag_snapshot.hpp"
 
 namespace cafmq::draining {
 
@@ -52,21 +53,20 @@ void begin_at_first(pointer self, const broker_handle& broker, const group_name&
 
 } // namespace
 
-/// A group that does not respond in time is listed as if it consumed nothing.
-void list_groups_of(pointer self, const broker_handle& broker, list_groups request,
-                    const std::function<void(const group_list&)>& then) {
-  ask(self, broker, request, [=](const group_list& listed) {
-    const auto all = std::make_shared<group_list>(listed);
-    std::vector<group_summary*> doubtful;
-    for (auto& group : all->groups)
-      if (group.consumers && group.topics.empty() && group.members == 0) doubtful.push_back(&group);
-    const auto describe = [=](group_summary* group, const step& next) {
-      ask(self, broker, describe_group{group->group}, [=](const group_description& found) {
-        *group = found.summary;
-        next();
-      });
-    };
-    in_turn(std::move(doubtful), describe, [=] { then(*all); });
+void list_upper_bounds(pointer self, const std::function<void(const group_list&)>& then) {
+  const auto broker = caf::actor_cast<lag_snapshot_handle>(self->state.host);
+  ask(self, broker, get_lag_snapshot{true, request_limit / 2}, [=](const lag_snapshot& all) {
+    group_list list;
+    list.groups.reserve(all.groups.size());
+    for (const auto& one : all.groups) {
+      auto& group = list.groups.emplace_back(one->group.summary);
+      if (one->details.accuracy == lag_accuracy::unknown
+          && group.model == message_model::clustering)
+        return end_round(self, "the lag of group " + group.group.value + " is unknown");
+      for (std::size_t i = 0; i < group.topics.size(); ++i)
+        group.topics[i].messages = one->details.topics[i].at_most;
+    }
+    then(list);
   });
 }
 

@@ -122,8 +122,8 @@ void find_target(pointer self, const step& then);
 /// Gives it the topics and groups that it lacks.
 void prepare_target(pointer self, const step& then);
 /// The groups of a broker, each with its topics.
-void list_groups_of(pointer self, const broker_handle& broker, list_groups request,
-                    const std::function<void(const group_list&)>& then);
+/// The broker's own groups, with the upper bound of their lag in each topic.
+void list_upper_bounds(pointer self, const std::function<void(const group_list&)>& then);
 /// Asks all masters of the cluster for their groups.
 void find_readers(pointer self, const step& then);
 /// Gives each offline group an offset in all queues of its topics, here and at the target.

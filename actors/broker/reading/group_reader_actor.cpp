@@ -11,8 +11,6 @@
 
 #include "actors/broker/granted_read_actor.hpp"
 #include "actors/broker/reading/rate_limiter.hpp"
-#include "actors/rules/lag_sample.hpp"
-#include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "actors/support/request_actor.hpp"
@@ -87,7 +85,6 @@ struct reader_state {
   std::map<ticket, open_request> requests;
   ticket last_ticket = 0;
   rate_meter received;
-  std::map<local_queue, lag_sample> samples;
 
   rate_limiter limiter;
   std::int32_t limit = 0;
@@ -307,41 +304,6 @@ caf::result<Reply> take_pop(pointer self, const granted<Request>& what) {
   return begin(self, std::move(one), reply);
 }
 
-// -- the lag --------------------------------------------------------------------------------------
-
-/// A queue that cannot be read in time keeps its lag by offsets.
-caf::result<group_description> take_count(pointer self, count_lag& request) {
-  constexpr milliseconds read_limit{500};
-  const auto group = std::make_shared<group_description>(std::move(request.group));
-  auto promise = self->make_response_promise<group_description>();
-  const countdown open{request.sources.size(), [=](const caf::error&) mutable {
-                         for (auto& queue : group->queues)
-                           if (self->state.samples.contains(queue.queue))
-                             self->state.samples.at(queue.queue).correct(queue);
-                         sum_up_queues(*group);
-                         promise.deliver(std::move(*group));
-                       }};
-  auto former = std::exchange(self->state.samples, {});
-  for (const auto& source : request.sources) {
-    const auto& queue = group->queues[source.index].queue;
-    auto& sample = self->state.samples[queue] = former[queue];
-    const auto read =
-      sample.next_read(group->queues[source.index], source.selecting, source.grant.lease);
-    if (!read) {
-      open.finish();
-      continue;
-    }
-    make_request(self, source.grant.queue, read_limit, *read)
-      .then(
-        [=](const pulled_messages& found) {
-          self->state.samples[queue].take(*read, found);
-          open.finish();
-        },
-        open);
-  }
-  return promise;
-}
-
 void stop(pointer self, caf::error why) {
   const auto refusal = make_error(errc::service_not_available, "group " + self->state.group.value
                                                                  + " has stopped on this broker");
@@ -371,7 +333,6 @@ inbox::behavior_type group_reader_actor(pointer self, const group_name& group,
     [=](admission_due) { admit_waiting(self); },
     [=](demand_due) { exchange(self); },
     [=](pause_over due) { std::exchange(self->state.requests.at(due.id).after_pause, {})(); },
-    [=](count_lag& request) { return take_count(self, request); },
   };
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/lag_messages.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
@@ -46,7 +47,8 @@ caf::result<T> reply(caf::expected<T> answer) {
 
 using cold_reader_inbox =
   extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end),
-                  void(resume_reads), void(posted_task), store_scanned(scan_store)>;
+                  void(resume_reads), void(posted_task), store_scanned(scan_store),
+                  scanned_selections(scan_selections)>;
 
 using filter_ptr = std::shared_ptr<const property_filter>;
 
@@ -318,6 +320,14 @@ caf::result<store_times> find_store_times(cold_reader_pointer self,
   return promise;
 }
 
+scanned_selections scan_for_lag(const store_view& view, const scan_selections& request) {
+  scanned_selections result;
+  result.selected.reserve(request.scans.size());
+  for (const auto& one : request.scans)
+    result.selected.push_back(view.scan_selection(one));
+  return result;
+}
+
 /// D33: a replica gets corrupt bytes only if no running replica has them intact.
 caf::result<log_piece> read_after_repair(cold_reader_pointer self,
                                          const std::function<caf::expected<log_piece>()>& read) {
@@ -371,6 +381,7 @@ cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_vi
       });
     },
     [=](const get_store_times& question) { return find_store_times(self, view, question); },
+    [=](const scan_selections& request) { return scan_for_lag(*view, request); },
     [=](const follow_log& request) { return view->compare(request.log); },
     [](const scan_store& request) {
       request.step();

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/rules/selection_index.hpp"
 #include "messages/admin.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/consuming.hpp"
@@ -81,6 +82,8 @@ public:
   /// offset to continue from: the end, unless the disk does not answer.
   queue_offset codes(const local_queue& queue, queue_offset from,
                      const std::function<void(queue_offset, std::int64_t)>& visit) const;
+  /// May wait for the disk.
+  selected_offsets scan_selection(const selection_scan& scan) const;
   /// Topics that were deleted, while the log still has messages of them.
   topic_deletions deletions() const;
 

@@ -312,6 +312,12 @@ void connect(remote_pointer self, remote_broker_parts parts) {
   });
 }
 
+void take_broker_frames(remote_pointer self, const frames_received& frames) {
+  self->state.connection.received();
+  if (!self->state.calls->take(frames, [=](const command& asked) { serve(self, asked); }))
+    self->quit();
+}
+
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
   make_safe(self);
   connect(self, std::move(parts));
@@ -361,11 +367,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     natively<pop_messages>(self),
     natively<settle_popped>(self),
     [=](check_connection) { watch_proxy(self); },
-    [=](const frames_received& news) {
-      self->state.connection.received();
-      if (!self->state.calls->take(news, [=](const command& asked) { serve(self, asked); }))
-        self->quit();
-    },
+    [=](const frames_received& frames) { take_broker_frames(self, frames); },
     [=](look_at_groups look) {
       rebalance_all(self);
       self->delayed_send(self, between_looks, look);
@@ -378,6 +380,8 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     natively<get_drain_status>(self),
     natively<configure_group>(self),
     natively<describe_lanes>(self),
+    natively<get_lag>(self),
+    natively<remove_group_topic>(self),
     natively<get_group_config>(self),
   };
 }

@@ -49,7 +49,7 @@ constexpr std::string_view large_native_responses[] = {
   "cafmq::view_message",      "cafmq::query_messages",  "cafmq::return_messages",
   "cafmq::get_topic_configs", "cafmq::get_topic_stats", "cafmq::list_groups",
   "cafmq::list_transactions", "cafmq::get_traffic",     "cafmq::get_settings",
-  "cafmq::describe_topics"};
+  "cafmq::describe_topics",   "cafmq::get_lag"};
 
 bool has(const auto& list, const auto& value) {
   return std::ranges::find(list, value) != std::end(list);

@@ -48,7 +48,8 @@ void add_idle_queues(group_description& group, const topic_name& topic, const to
   for (auto& one : group.queues) {
     if (one.queue.topic != topic) continue;
     const auto known = missing.extract(one.queue.id);
-    if (!known.empty() && one.lag() == 0) one.waiting_since = known.mapped().max_timestamp;
+    if (!known.empty() && one.lag() == one.excluded)
+      one.waiting_since = known.mapped().max_timestamp;
     if (one.committed.value <= 0) one.waiting_since = 0;
   }
   for (const auto& [id, bounds] : missing)
@@ -230,24 +231,20 @@ void show_all_groups(session_pointer self, const command&, const request_context
   self->state.broker.all_settings(to.who, show, refusal{self, to});
 }
 
-/// A group that has gone meanwhile is left out.
+/// The response cannot mark a lag as unknown, so such a group is left out. So are all at a slave.
 void show_all_progress(session_pointer self, const command&, const request_context& to) {
-  const auto describe = [=](const group_settings_table& all) {
-    const auto found = std::make_shared<std::vector<group_description>>();
-    const auto show = [=](const caf::error&) {
-      std::ranges::sort(*found, {}, [](const auto& one) { return one.summary.group; });
-      const auto& facts = self->state.parts->facts;
-      answer(self, to, {}, remoting::lags_body(*found, facts.broker, facts.broker));
-    };
-    const countdown open{all.groups.size(), show};
-    const auto add = [=](const group_description& group) {
-      found->push_back(group);
-      open.finish();
-    };
-    for (const auto& [group, settings] : all.groups)
-      self->state.broker.inspect(to.who, describe_group{group}, add, open);
+  const auto show = [=](const lag_snapshot& all) {
+    std::vector<group_description> found;
+    for (const auto& one : all.groups)
+      if (one->group.summary.consumers && one->details.accuracy != lag_accuracy::unknown)
+        found.push_back(one->group);
+    const auto& facts = self->state.parts->facts;
+    answer(self, to, {}, remoting::lags_body(found, facts.broker, facts.broker));
   };
-  self->state.broker.all_settings(to.who, describe, refusal{self, to});
+  self->state.broker.inspect_lag(to.who, show, [=](const caf::error& why) {
+    if (cafmq::code_of(why) != errc::is_slave) return refuse(self, to, why);
+    show({});
+  });
 }
 
 namespace {

@@ -10,7 +10,7 @@
 #include "actors/rules/store_findings.hpp"
 #include "config/store_config.hpp"
 #include "messages/duration_text.hpp"
-#include "runtime/admin/reports/group_report.hpp"
+#include "runtime/admin/reports/group_findings.hpp"
 #include "runtime/admin/reports/site_report.hpp"
 #include "runtime/format/table.hpp"
 
@@ -202,10 +202,8 @@ private:
   }
 
   void look_at_groups() {
-    for (const auto& group : cluster_.groups.groups)
-      for (const auto& trouble : troubles_of(group, now_, cluster_.groups.lanes))
-        add(state::group_problem, trouble.is_harmless ? weight::note : weight::trouble,
-            "group " + group.group.value + ": " + trouble.sentence, {}, group.group.value);
+    for (const auto& one : examine_groups(cluster_, now_))
+      add(one.state, one.how_bad, one.what, one.way_out, one.group);
     for (const auto& [group, waiting, all] : cluster_.dead_letters)
       if (waiting > 0)
         add(state::dead_letters, weight::risk,
@@ -390,6 +388,7 @@ std::vector<symptom> examine_node(const node_figures& node, wall_time_ms now) {
     seen.report.settings[own.address] = node.broker->settings;
     seen.groups.groups = node.broker->groups;
     seen.groups.lanes = node.broker->lanes;
+    seen.groups.details = node.broker->details;
   }
   return examination{seen}.of_node(node);
 }

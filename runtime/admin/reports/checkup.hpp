@@ -29,6 +29,7 @@ struct checked_cluster {
   cluster_report report;
   group_overview groups;
   std::vector<dead_letter_count> dead_letters{};
+  std::vector<waiting_transaction> transactions{}; ///< open ones
 };
 
 // The health model. Commands, the console and the metrics show its findings.

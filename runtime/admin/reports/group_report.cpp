@@ -41,9 +41,15 @@ bool has_lag(const group_summary& group) {
   return group.consumers && group.model == message_model::clustering;
 }
 
-std::string state_text(const group_summary& group, wall_time_ms now) {
+/// "1,200", "~1,200" for an estimate, and "1,200+?" or "?" if a part is unknown.
+std::string marked_lag(std::int64_t lag, lag_accuracy accuracy) {
+  if (accuracy == lag_accuracy::unknown) return lag == 0 ? "?" : grouped(lag) + "+?";
+  return (accuracy == lag_accuracy::estimated ? "~" : "") + grouped(lag);
+}
+
+std::string state_text(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
   std::string text;
-  for (const auto& trouble : troubles_of(group, now))
+  for (const auto& trouble : troubles_of(group, now, {}, accuracy))
     text += (text.empty() ? "" : ", ") + trouble.words;
   if (!text.empty()) return text;
   return group.members == 0 ? "unused" : "ok";
@@ -61,7 +67,7 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   const auto subscriptions = printable_line(subscriptions_text(summary));
   if (!subscriptions.empty()) text += ", subscribed to " + subscriptions;
   if (has_lag(summary))
-    text += ", lag " + grouped(summary.lag);
+    text += ", lag " + marked_lag(summary.lag, group.details.accuracy);
   else if (summary.consumers)
     text += ", lag unknown: each member stores its own offsets";
   if (summary.waiting_since != 0)
@@ -70,8 +76,10 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   if (group.is_paused) text += ", paused";
   if (group.rate_limit > 0) text += ", limited to " + grouped(group.rate_limit) + " messages/s";
   text += "\n";
-  for (const auto& trouble : troubles_of(summary, now, group.lanes))
+  for (const auto& trouble : troubles_of(summary, now, group.lanes, group.details.accuracy))
     text += "! " + trouble.sentence + "\n";
+  for (const auto& note : notes_on(summary.group, group.details))
+    text.append("note: ").append(note).append("\n");
   return text;
 }
 
@@ -90,27 +98,34 @@ std::string member_table(const consumer_group& group) {
 std::string queue_table(const consumer_group& group, wall_time_ms now) {
   text_table table{
     {"topic", "broker", "queue", "owner", "committed", "max", "lag", "lag time", "state"}};
-  std::int64_t excluded = -group.summary.lag;
+  std::int64_t excluded = 0;
   for (const auto& [queue, known] : group.queues) {
-    excluded += known.lag();
+    excluded += known.excluded;
+    const auto lag = known.lag() - known.excluded;
+    const bool is_estimate = lag > 0 && group.details.accuracy == lag_accuracy::estimated;
     const bool is_stuck = known.unmoved_ms >= late_after_ms;
     table.add({queue.topic.value, queue.broker.value, std::to_string(queue.id.value),
                known.owner.value.empty() ? "-" : known.owner.value,
                known.committed == no_offset ? "-" : grouped(known.committed.value),
-               grouped(known.max.value), grouped(known.lag()),
-               waiting_text(known.lag(), known.waiting_since, now),
+               grouped(known.max.value), (is_estimate ? "~" : "") + grouped(lag),
+               waiting_text(lag, known.waiting_since, now),
                is_stuck ? "stuck for " + duration_text(known.unmoved_ms) : "ok"});
   }
-  const auto note = "the queues' lag includes " + counted(excluded, "message", "", "s")
-                    + " that the group's filter or lanes exclude\n";
+  const auto note = "the lag leaves out " + counted(excluded, "message", "", "s")
+                    + " behind the offsets: finished, or not for this group\n";
   return table.empty() ? "" : "\n" + table.render() + (excluded > 0 ? note : "");
 }
 
 } // namespace
 
 std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
-                                       const std::vector<lane_status>& lanes) {
+                                       const std::vector<lane_status>& lanes,
+                                       lag_accuracy accuracy) {
   std::vector<group_trouble> found;
+  if (accuracy == lag_accuracy::unknown && has_lag(group))
+    found.push_back({"lag unknown",
+                     "its lag is unknown, because a broker has not reported it in time; try "
+                     "again, and check the brokers with cafmq cluster show"});
   if (group.subscription_sets > 1)
     found.push_back({"subscriptions differ",
                      "members subscribe to different messages, so messages are lost; give all "
@@ -130,7 +145,7 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
   else if (group.stuck_queues > 0)
     found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
                      counted(group.stuck_queues, "queue", " is", "s are")
-                       + " stuck: messages are waiting, and none was consumed for a minute; check "
+                       + " stuck: messages are waiting, and none was finished for a minute; check "
                          "the consumers' logs"});
   else if (group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms)
     found.push_back({"late", "the group is consuming, but messages wait for more than a minute; "
@@ -138,10 +153,38 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
   return found;
 }
 
-void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now) {
-  const auto rank = [now](const group_summary& group) {
+std::vector<std::string> notes_on(const group_name& group, const lag_details& details) {
+  const auto dropped = [&](const std::string& topic) {
+    return "no member subscribes to topic " + topic
+           + " any more, so its messages do not count as lag; delete these offsets with: cafmq "
+             "group remove-topic "
+           + group.value + " " + topic;
+  };
+  const auto unordered = [&](const std::string& topic) {
+    return "it reads FIFO topic " + topic
+           + " without order; use an orderly listener, or for gRPC and pop consumers: cafmq group "
+             "set "
+           + group.value + " --fifo on";
+  };
+  std::vector<std::string> notes;
+  for (const auto& one : details.topics) {
+    if (one.is_dropped) notes.push_back(dropped(one.topic.value));
+    if (one.is_read_unordered) notes.push_back(unordered(one.topic.value));
+  }
+  return notes;
+}
+
+const char* accuracy_name(lag_accuracy accuracy) {
+  if (accuracy == lag_accuracy::exact) return "exact";
+  return accuracy == lag_accuracy::estimated ? "estimated" : "unknown";
+}
+
+void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now,
+                     const lag_details_table& details) {
+  const auto rank = [&](const group_summary& group) {
     int urgency = group.consumers ? 2 : 3;
-    if (!troubles_of(group, now).empty()) urgency = group.members == 0 ? 1 : 0;
+    if (!troubles_of(group, now, {}, details_of(details, group).accuracy).empty())
+      urgency = group.members == 0 ? 1 : 0;
     return std::pair{urgency, group.group.value};
   };
   std::ranges::stable_sort(groups, {}, rank);
@@ -155,12 +198,16 @@ std::string subscriptions_text(const group_summary& group) {
   return text;
 }
 
-std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now) {
+std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now,
+                        const lag_details_table& details) {
   text_table table{{"group", "state", "lag", "lag time", "members", "kind", "subscriptions"}};
-  for (const auto& group : groups)
-    table.add({group.group.value, state_text(group, now), has_lag(group) ? grouped(group.lag) : "-",
+  for (const auto& group : groups) {
+    const auto accuracy = details_of(details, group).accuracy;
+    table.add({group.group.value, state_text(group, now, accuracy),
+               has_lag(group) ? marked_lag(group.lag, accuracy) : "-",
                waiting_text(group.lag, group.waiting_since, now), std::to_string(group.members),
                kind_of(group), subscriptions_text(group)});
+  }
   return table.render();
 }
 

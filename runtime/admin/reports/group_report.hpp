@@ -21,17 +21,26 @@ struct group_trouble {
 
 /// What is wrong with a group, the worst first. `now`: wall time, as in all functions here.
 std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
-                                       const std::vector<lane_status>& lanes = {});
+                                       const std::vector<lane_status>& lanes = {},
+                                       lag_accuracy accuracy = lag_accuracy::exact);
+
+/// Sentences on what may be intended: dropped topics, and FIFO topics that are read without order.
+std::vector<std::string> notes_on(const group_name& group, const lag_details& details);
+
+/// "exact", "estimated", "unknown".
+const char* accuracy_name(lag_accuracy accuracy);
 
 /// Groups in trouble first, those without members behind the others, then the healthy ones, then
 /// producers; each sorted by name.
-void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now);
+void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now,
+                     const lag_details_table& details = {});
 
 /// What a group subscribes to: "bills, orders (paid || shipped)".
 std::string subscriptions_text(const group_summary& group);
 
 /// `group list`: a line for each group.
-std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now);
+std::string group_table(const std::vector<group_summary>& groups, wall_time_ms now,
+                        const lag_details_table& details = {});
 
 /// `group show`: what is wrong, then all members and queues.
 std::string group_report(const consumer_group& group, wall_time_ms now);

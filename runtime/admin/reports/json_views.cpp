@@ -63,9 +63,9 @@ const char* model_text(const group_summary& group) {
   return group.model == message_model::clustering ? "clustering" : "broadcasting";
 }
 
-json_line summary_line(const group_summary& group, wall_time_ms now) {
+json_line summary_line(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
   std::vector<std::string> troubles;
-  for (const auto& trouble : troubles_of(group, now))
+  for (const auto& trouble : troubles_of(group, now, {}, accuracy))
     troubles.push_back(trouble.words);
   return json_line{}
     .text("group", group.group.value)
@@ -79,7 +79,8 @@ json_line summary_line(const group_summary& group, wall_time_ms now) {
     .number("silentMembers", group.silent_members)
     .number("stuckQueues", group.stuck_queues)
     .number("subscriptionSets", group.subscription_sets)
-    .raw("topics", json_of(group.topics));
+    .raw("topics", json_of(group.topics))
+    .text("lagAccuracy", accuracy_name(accuracy));
 }
 
 } // namespace
@@ -151,8 +152,8 @@ json_line queue_line(const message_queue& queue) {
     .number("queueId", queue.id.value);
 }
 
-std::string json_of(const group_summary& group, wall_time_ms now) {
-  return summary_line(group, now).str();
+std::string json_of(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
+  return summary_line(group, now, accuracy).str();
 }
 
 std::string json_of(const consumer_group& group, wall_time_ms now) {
@@ -175,7 +176,7 @@ std::string json_of(const consumer_group& group, wall_time_ms now) {
                        .number("committedOffset", known.committed.value)
                        .number("minOffset", known.min.value)
                        .number("maxOffset", known.max.value)
-                       .number("lag", known.lag())
+                       .number("lag", known.lag() - known.excluded)
                        .number("waitingSince", known.waiting_since)
                        .number("unmovedMs", known.unmoved_ms)
                        .str());
@@ -186,7 +187,8 @@ std::string json_of(const consumer_group& group, wall_time_ms now) {
   lanes.reserve(group.lanes.size());
   for (const auto& one : group.lanes)
     lanes.push_back(json_of(one));
-  return summary_line(group.summary, now)
+  return summary_line(group.summary, now, group.details.accuracy)
+    .number("lagAtMost", group.details.at_most())
     .number("rateLimit", group.rate_limit)
     .raw("lanes", json_array(lanes))
     .raw("members", json_array(members))

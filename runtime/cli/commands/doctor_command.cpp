@@ -13,6 +13,7 @@
 #include "config/config_reader.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
+#include "runtime/admin/reports/group_findings.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/deployment/production_review.hpp"
 #include "runtime/cli/security/security_review.hpp"
@@ -182,6 +183,7 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
   if (seen.report.sites.empty() || !seen.report.brokers.empty())
     seen.groups = value_or_fail(cluster.groups());
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
+  seen.transactions = transactions_to_examine(cluster, seen.report);
   auto found = examine(seen);
   std::ranges::copy(review_for_production(seen.report), std::back_inserter(found));
   std::ranges::copy(review_connection(config), std::back_inserter(found));

@@ -49,12 +49,12 @@ constexpr const char* not_shown = "the group's queues there, and their lag, are 
 exit_code show_groups(const group_options& options) {
   auto all = value_or_fail(open_admin(options).groups());
   const auto now = wall_now();
-  sort_by_trouble(all.groups, now);
+  sort_by_trouble(all.groups, now, all.details);
   if (options.json)
     for (const auto& group : all.groups)
-      print(json_of(group, now) + "\n");
+      print(json_of(group, now, details_of(all.details, group).accuracy) + "\n");
   else if (!all.groups.empty())
-    print(group_table(all.groups, now));
+    print(group_table(all.groups, now, all.details));
   else if (all.unreachable.empty())
     print("no groups yet\n");
   return end_with(all.unreachable, not_listed);
@@ -126,6 +126,16 @@ void confirm_skip(admin& cluster, const group_options& options, const group_targ
   confirm_loss(skipped, "will be skipped", options.yes);
 }
 
+/// `at_most`: the upper bound, because an estimate can be too low.
+void confirm_lost_place(const consumer_group& group, std::int64_t at_most, const std::string& what,
+                        bool is_confirmed) {
+  if (at_most == 0) return;
+  confirm_loss("group " + group.summary.group.value + " will lose its place before "
+                 + (group.details.accuracy == lag_accuracy::exact ? "" : "up to ")
+                 + grouped(at_most) + " unread messages " + what,
+               is_confirmed);
+}
+
 /// A group with members or lanes is not deleted, nor is a lane that is not closed, and the deletion
 /// says so.
 void confirm_deletion(admin& cluster, const group_options& options) {
@@ -134,10 +144,7 @@ void confirm_deletion(admin& cluster, const group_options& options) {
   if (group.summary.members > 0
       || (own != group.lanes.end() && (own->state != lane_state::closed || !own->problem.empty())))
     return;
-  if (group.lag() > 0)
-    confirm_loss("group " + options.group + " will lose its place before " + grouped(group.lag())
-                   + " unread messages and retries",
-                 options.yes);
+  confirm_lost_place(group, group.details.at_most(), "and retries", options.yes);
   confirm_loss(cluster.unread({dead_letter_topic_of({options.group})}),
                "among its dead letters will be deleted", options.yes);
 }
@@ -189,13 +196,13 @@ exit_code set_group(const group_options& options) {
   const auto change = alteration_of(options);
   auto cluster = open_admin(options);
   const auto absent = value_or_fail(cluster.absent_masters());
-  const auto now = value_or_fail(cluster.update_group({options.group}, change));
+  const auto [now, is_new] = value_or_fail(cluster.create_or_update_group({options.group}, change));
   json_line line;
   line.text("group", options.group)
     .number("retries", now.retry_times_max)
     .flag("consuming", now.consume_enable);
-  auto text = "group " + options.group + ": a failed message is retried "
-              + grouped(now.retry_times_max) + " times"
+  auto text = (is_new ? "created group " : "group ") + options.group
+              + ": a failed message is retried " + grouped(now.retry_times_max) + " times"
               + (now.consume_enable ? "" : "; consumption is paused");
   if (change.is_fifo) {
     line.flag("fifo", *change.is_fifo);
@@ -215,6 +222,7 @@ exit_code set_group(const group_options& options) {
     text += *options.rate == 0 ? "; its rate is not limited"
                                : "; it gets at most " + grouped(*options.rate) + " messages/s";
   }
+  if (is_new) line.flag("created", true);
   print((options.json ? line.str() : text) + "\n");
   return end_with(absent, "it takes the change from the other brokers when it is back");
 }
@@ -234,6 +242,49 @@ exit_code remove_group(const group_options& options) {
   }
   return end_with(deleted.unreachable, "it may still have the group; delete it again when the "
                                        "broker is back");
+}
+
+exit_code remove_topic_of_group(const group_options& options) {
+  auto cluster = open_admin(options);
+  const topic_name topic{options.topic};
+  const auto group = value_or_fail(cluster.describe_group({options.group}));
+  const auto& topics = group.details.topics;
+  if (const auto own = std::ranges::find(topics, topic, &topic_lag_details::topic);
+      own != topics.end()
+      && std::ranges::count(group.summary.subscriptions, topic, &subscription::topic) == 0)
+    confirm_lost_place(group, own->at_most, "of topic " + topic.value, options.yes);
+  const auto removed = value_or_fail(cluster.remove_group_topic({options.group}, topic));
+  const auto text = "removed topic " + topic.value + " from group " + options.group + " on ";
+  std::vector<std::string> brokers;
+  brokers.reserve(removed.brokers.size());
+  for (const auto& broker : removed.brokers) {
+    brokers.push_back(broker.value);
+    if (!options.json) print(text + broker.value + "\n");
+  }
+  if (options.json)
+    print(json_line{}
+            .text("group", options.group)
+            .text("topic", topic.value)
+            .texts("removedFrom", brokers)
+            .str()
+          + "\n");
+  return end_with(removed.unreachable,
+                  "it may still have the offsets; repeat this when it is back");
+}
+
+void add_remove_topic_command(CLI::App& group, action& chosen) {
+  auto options = std::make_shared<group_options>();
+  auto* remove = group.add_subcommand(
+    "remove-topic", "Delete a group's offsets in a topic that it no longer consumes");
+  remove->add_option("GROUP", options->group, "The group; its members can keep running")
+    ->required();
+  remove->add_option("TOPIC", options->topic, "A topic that no member subscribes to")->required();
+  add_yes_flag(*remove, options->yes);
+  add_client_options(*remove, *options);
+  remove->footer("The topic keeps its messages. If the group subscribes to it again, it starts "
+                 "like a new group.");
+  remove->callback(
+    [&chosen, options] { chosen = [options] { return remove_topic_of_group(*options); }; });
 }
 
 void add_set_options(CLI::App& set, group_options& options) {
@@ -317,6 +368,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
   set->callback([&chosen, options] { chosen = [options] { return set_group(*options); }; });
 
   add_lane_commands(*group, chosen);
+  add_remove_topic_command(*group, chosen);
 
   auto* remove =
     group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");

@@ -274,13 +274,16 @@ export const endPause = (group) => ({
   command: () => ['group', 'set', group, '--consuming', 'on'],
 });
 
-export const deleteGroup = (group, lag) => ({
+export const deleteGroup = (group, {lag, lagAtMost}) => ({
   title: `Delete ${group}?`,
   verb: 'Delete the group',
   danger: true,
   about:
     'Its offsets, its pending retries and its dead letters will be deleted permanently' +
-    (lag > 0 ? `. It has not consumed ${counted(lag, 'message')}; these stay in their topics.` : '.'),
+    (lagAtMost > 0
+      ? `. It has not consumed ${lagAtMost > lag ? 'up to ' : ''}${counted(lagAtMost, 'message')}; ` +
+        'these stay in their topics.'
+      : '.'),
   command: () => ['group', 'delete', group],
   then: go('groups'),
 });

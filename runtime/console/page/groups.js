@@ -9,7 +9,7 @@ import {laneTable} from './lanes.js';
 import {messageBody} from './message_parts.js';
 import {empty, figures, filter, groupLink, heading, lacking, pager, section, table, tag, topicLink} from './parts.js';
 import {link} from './route.js';
-import {age, at, count, counted, duration} from './text.js';
+import {age, at, count, counted, duration, lagText} from './text.js';
 
 const hasLag = ({kind, model}) => kind === 'consumers' && model !== 'broadcasting';
 
@@ -32,7 +32,7 @@ export const groupsPage = {
       columns: [
         {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
         {title: 'State', sort: '', cell: stateOf},
-        {title: 'Lag', is: 'number', sort: 'lag', cell: (one) => (hasLag(one) ? count(one.lag) : '–')},
+        {title: 'Lag', is: 'number', sort: 'lag', cell: (one) => (hasLag(one) ? lagText(one) : '–')},
         {title: 'Lag time', is: 'number', sort: 'age', cell: ({waitingSince}) => age(waitingSince)},
         {title: 'Members', is: 'number wide', cell: ({memberCount}) => count(memberCount)},
         {
@@ -71,7 +71,7 @@ let known = {of: '', lags: []}; // of the group that is shown, for an hour
 async function load({group}) {
   if (known.of !== group) known = {of: group, lags: []};
   const answer = await ask('group', {group, since: known.lags.at(-1)?.[0]});
-  known.lags = [...known.lags, ...answer.lags].slice(-360);
+  known.lags = one.lagAccuracy === 'unknown' ? known.lags : [...known.lags, ...answer.lags].slice(-360);
   const heads = await Promise.all(
     standing(answer.group)
       .slice(0, shownStuck)
@@ -154,7 +154,7 @@ export const groupPage = {
           topics.length > 0 && change('Move', () => changes.moveGroup(group, topics)),
           change('Settings', () => changes.setGroup(group, settings)),
           h('a', {class: 'button', href: link('dead-letters', {group})}, 'Dead letters'),
-          change('Delete', () => changes.deleteGroup(group, one.lag), 'danger'),
+          change('Delete', () => changes.deleteGroup(group, one), 'danger'),
         ],
       ),
       settings.isPaused &&
@@ -177,7 +177,7 @@ export const groupPage = {
       isConsuming &&
         hasLag(one) && [
           figures(
-            ['Lag', count(one.lag)],
+            ['Lag', lagText(one)],
             ['Lag time', age(one.waitingSince)],
             ['Members', count(one.memberCount)],
             ['Queues', count(one.queues.length)],
@@ -190,7 +190,7 @@ export const groupPage = {
               times: lags.map(([when]) => when),
               text: count,
               most: 60,
-              lines: [{name: 'messages', colour: 'first', now: count(one.lag), values: lags.map(([, lag]) => lag)}],
+              lines: [{name: 'messages', colour: 'first', now: lagText(one), values: lags.map(([, lag]) => lag)}],
             }),
           ),
         ],

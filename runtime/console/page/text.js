@@ -82,3 +82,9 @@ export function at(time) {
   const isToday = new Date(time).toDateString() === new Date(now()).toDateString();
   return stamp(time, isToday ? clockTime(time) : exactTime(time).slice(0, 16));
 }
+
+/// A lag, marked if it is an estimate or if a part is unknown.
+export function lagText({lag, lagAccuracy}) {
+  if (lagAccuracy === 'unknown') return lag === 0 ? '?' : `${count(lag)}+?`;
+  return lagAccuracy === 'estimated' ? `~${count(lag)}` : count(lag);
+}

@@ -7,7 +7,7 @@ import {change} from './dialog.js';
 import {h} from './draw.js';
 import {choice, empty, figures, filter, groupLink, heading, pager, section, table, tag, topicLink} from './parts.js';
 import {link} from './route.js';
-import {age, ago, bytes, count, counted, rate} from './text.js';
+import {age, ago, bytes, count, counted, rate, lagText} from './text.js';
 
 export const topicsPage = {
   title: () => 'Topics',
@@ -101,7 +101,7 @@ export const topicPage = {
           keyOf: ({group}) => group,
           columns: [
             {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
-            {title: 'Lag', is: 'number', cell: ({lag}) => count(lag)},
+            {title: 'Lag', is: 'number', cell: lagText},
             {title: 'Lag time', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
             {title: 'Members', is: 'number', cell: ({members}) => count(members)},
           ],

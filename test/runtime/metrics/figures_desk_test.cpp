@@ -49,8 +49,9 @@ struct former_master {
               CHECK_FALSE(query.asks_log);
               return broker_status{};
             },
-            [is_master = true](const list_groups&) mutable -> caf::result<group_list> {
-              if (std::exchange(is_master, false)) return group_list{{group_summary{}}};
+            [is_master = true](const get_lag_snapshot&) mutable -> caf::result<lag_snapshot> {
+              if (std::exchange(is_master, false))
+                return lag_snapshot{{std::make_shared<reported_group>()}};
               return make_error(errc::service_not_available, "it is a slave");
             }};
   });

@@ -14,6 +14,23 @@ bool holds(const std::string& text, const char* line) {
 
 } // namespace
 
+TEST_CASE("metrics_text: an unknown lag or age is not 0") {
+  node_figures figures;
+  auto& broker = figures.broker.emplace();
+  auto& mail = broker.groups.emplace_back();
+  mail.group = {"mail"};
+  mail.topics = {{{"orders"}, 2, 0}};
+  const auto has = [&](const char* part) {
+    return web::metrics_text(figures, 10'000).find(part) != std::string::npos;
+  };
+  CHECK(has("rocketmq_consumer_lag_messages"));
+  CHECK_FALSE(has("rocketmq_consumer_lag_latency"));
+  broker.details[mail.group].accuracy = lag_accuracy::unknown;
+  CHECK(has(R"(consumer_group="mail"} 2)"));
+  CHECK_FALSE(has("rocketmq_consumer_lag_messages"));
+  CHECK_FALSE(has("cafmq_consumer_stuck_queues"));
+}
+
 TEST_CASE("metrics_text: RocketMQ's names and labels") {
   node_figures figures;
   auto& broker = figures.broker.emplace();

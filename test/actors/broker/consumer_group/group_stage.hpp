@@ -51,7 +51,6 @@ struct group_stage {
                             },
                             system.clock(),
                             past,
-                            {},
                             std::move(owners),
                             {},
                             {},

@@ -183,8 +183,11 @@ row row_of(const describe_group&) { return native(describe_group{pay}, {on_group
 row row_of(const update_group&) { return native(update_group{pay, 3}, {on_group(may_update)}); }
 row row_of(const delete_group&) { return native(delete_group{pay}, {on_group(may_delete)}); }
 row row_of(const reset_offsets&) {
-  return native(reset_offsets{pay, {{first_queue, {0}}}},
-                {on_topic(may_get), on_group(may_update)});
+  return native(reset_offsets{pay, {{first_queue, {}}}}, {on_topic(may_get), on_group(may_update)});
+}
+row row_of(const get_lag&) { return native(get_lag{pay}, {on_group(may_get)}); }
+row row_of(const remove_group_topic&) {
+  return native(remove_group_topic{pay, wages}, {on_topic(may_get), on_group(may_update)});
 }
 row row_of(const list_transactions& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const get_broker_status& x) { return native(x, {on_cluster(may_get)}); }

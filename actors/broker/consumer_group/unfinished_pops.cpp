@@ -1,0 +1,85 @@
+#include "actors/broker/consumer_group/unfinished_pops.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "actors/broker/consumer_group/delivery_table.hpp"
+#include "actors/rules/lite_rules.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/lite.hpp"
+
+namespace cafmq {
+
+namespace {
+
+/// The messages with this key are unfinished from `from` on.
+void note_passed(unfinished_pops& to, std::uint32_t key, queue_offset from) {
+  constexpr std::uint64_t fnv_prime = 1'099'511'628'211;
+  to.passed.from = std::min(to.passed.from, from);
+  for (const auto part : {std::uint64_t{key}, static_cast<std::uint64_t>(from.value)})
+    to.passed_hash = (to.passed_hash ^ part) * fnv_prime;
+}
+
+void add_blocked_groups(unfinished_pops& to, const pop_progress& saved) {
+  if (saved.ahead.backlogs.empty()) return;
+  for (const auto& [order, from] : saved.ahead.backlogs)
+    note_passed(to, order, std::max(from, saved.next));
+  to.was_passed = std::make_shared<const record_selector>(
+    [starts = saved.ahead.backlogs](queue_offset offset, std::string_view properties) {
+      const auto found = starts.find(key_number(find_property(properties, property::sharding_key)));
+      return found != starts.end() && found->second <= offset;
+    });
+}
+
+void add_lite_backlogs(unfinished_pops& to, const std::vector<pop_progress>& saved) {
+  std::map<std::string, queue_offset, std::less<>> backlogs;
+  for (const auto& one : saved)
+    if (const auto name = lite_name_in(one.queue).value_or("");
+        !name.empty() && one.next.value < one.since) {
+      backlogs.emplace(name, one.next);
+      note_passed(to, key_number(name), one.next);
+    }
+  if (backlogs.empty()) return;
+  to.was_passed = std::make_shared<const record_selector>(
+    [starts = std::move(backlogs)](queue_offset offset, std::string_view properties) {
+      const auto found = starts.find(find_property(properties, lite_topic_property));
+      return found != starts.end() && found->second <= offset;
+    });
+}
+
+} // namespace
+
+std::optional<unfinished_pops> unfinished_pops_in(std::vector<pop_progress> saved,
+                                                  queue_offset committed,
+                                                  const std::set<queue_offset>& finished_early,
+                                                  wall_time_ms now) {
+  const auto whole = std::ranges::find_if(
+    saved, [](const pop_progress& one) { return lite_name_in(one.queue).value_or("").empty(); });
+  const auto is_ahead = [=](const pop_progress& one) { return one.committed() > committed; };
+  if (whole == saved.end() || std::ranges::all_of(saved, is_ahead)) return std::nullopt;
+  unfinished_pops result;
+  for (auto& progress : saved) {
+    progress.advance(committed);
+    for (const auto* some : {&progress.open, &progress.ahead.open})
+      for (const auto& one : *some)
+        (one.visible_at > now ? result.hidden : result.visible).add({1, 1, true, one.offset});
+  }
+  result.next = std::max(whole->next, whole->ahead.end);
+  result.is_rest_retained = whole->unsaved_epoch != 0;
+  if (result.is_rest_retained) result.first_retained = whole->next;
+  for (const auto* some : {&whole->open, &whole->ahead.open})
+    if (!some->empty())
+      result.first_retained = std::min(result.first_retained, some->front().offset);
+  result.passed = {result.next, result.next};
+  lite_name_in(whole->queue) ? add_lite_backlogs(result, saved)
+                             : add_blocked_groups(result, *whole);
+  while (finished_early.contains(result.next))
+    result.next = result.next + 1;
+  result.finished_early =
+    std::distance(finished_early.lower_bound(result.next), finished_early.end());
+  return result;
+}
+
+} // namespace cafmq

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "actors/rules/published_group.hpp"
+#include "messages/replication.hpp"
+
+namespace cafmq {
+
+/// What is left of a queue. `saved`: its progress as a `popped_queue` or a `lite_queue` stores it.
+/// nullopt: there is none, or the group was reset to an offset before it.
+std::optional<unfinished_pops> unfinished_pops_in(std::vector<pop_progress> saved,
+                                                  queue_offset committed,
+                                                  const std::set<queue_offset>& finished_early,
+                                                  wall_time_ms now);
+
+} // namespace cafmq

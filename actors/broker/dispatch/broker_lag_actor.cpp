@@ -1,0 +1,124 @@
+#include "actors/broker/dispatch/broker_lag_actor.hpp"
+
+#include <utility>
+
+#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
+#include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "messages/message_type.hpp"
+
+namespace cafmq::front_door {
+
+namespace {
+
+const group_desk::entry& entry_or_empty(const state& broker, const group_name& group) {
+  static const group_desk::entry empty{};
+  const auto found = broker.groups->entries.find(group);
+  return found == broker.groups->entries.end() ? empty : found->second;
+}
+
+std::optional<lag_group_facts> lag_facts_of(const state& broker, const group_name& group) {
+  const auto* settings = settings_of(broker, group);
+  if (settings == nullptr) return std::nullopt;
+  const auto family = broker.lanes->family_of(group);
+  return lag_group_facts{
+    entry_or_empty(broker, group).unsaved_filters.value_or(settings->observed.filters), family,
+    settings->consume_orderly || settings->observed.is_ordered
+      || (family && family->has_ordered_parent)};
+}
+
+lag_topic_facts lag_facts_of(const state& broker, const topic_config& topic) {
+  return {topic.created, type_of(topic) == message_type::fifo,
+          is_split_by_lanes(topic.topic, broker.config)};
+}
+
+const lag_monitor_handle& running_lag_monitor(pointer self) {
+  auto& broker = self->state;
+  auto& actor = broker.groups->lag_monitor;
+  if (actor) return actor;
+  actor = broker.parts.make_lag_monitor(self->system(), caf::actor_cast<lag_host_handle>(self));
+  self->monitor(actor);
+  lag_facts_changed all;
+  for (const auto& [group, settings] : broker.groups->on_disk)
+    all.consumers.emplace(group, lag_facts_of(broker, group));
+  for (const auto& [group, entry] : broker.groups->entries)
+    if (entry.producers) all.producers.emplace(group, entry.producers);
+  for (const auto& topic : topics_of(broker).all())
+    all.topics.emplace(topic.topic, lag_facts_of(broker, topic));
+  self->send(actor, std::move(all));
+  return actor;
+}
+
+bool can_be_described(const state& broker, const group_name& group) {
+  return !group.value.empty()
+         && (settings_of(broker, group) != nullptr || entry_or_empty(broker, group).producers);
+}
+
+} // namespace
+
+caf::result<group_list> take_list(pointer self, const list_groups& request) {
+  return self->delegate(running_lag_monitor(self), request);
+}
+
+caf::result<group_description> describe(pointer self, const describe_group& request) {
+  if (!can_be_described(self->state, request.group)) return no_group(self->state, request.group);
+  return self->delegate(running_lag_monitor(self), request);
+}
+
+caf::result<encoded_lag_report> report_lag(pointer self, const get_lag& request) {
+  if (!request.group.value.empty() && !can_be_described(self->state, request.group))
+    return no_group(self->state, request.group);
+  return self->delegate(running_lag_monitor(self), request);
+}
+
+caf::result<lag_snapshot> snapshot_lag(pointer self, const get_lag_snapshot& request) {
+  return self->delegate(running_lag_monitor(self), request);
+}
+
+caf::result<found_group_actor> find_group(pointer self, const find_group_actor& request) {
+  if (settings_of(self->state, request.group) == nullptr)
+    return no_group(self->state, request.group);
+  auto promise = self->make_response_promise<found_group_actor>();
+  with_group(self, request.group, [=](const caf::expected<consumer_group_handle>& made) mutable {
+    if (made)
+      promise.deliver(found_group_actor{caf::actor_cast<publishing_group_handle>(*made)});
+    else
+      promise.deliver(made.error());
+  });
+  return promise;
+}
+
+void update_lag_monitor(pointer self, const std::set<group_name>& groups) {
+  const auto& broker = self->state;
+  if (!broker.groups->lag_monitor) return;
+  lag_facts_changed changes;
+  for (const auto& group : groups) {
+    changes.consumers.emplace(group, lag_facts_of(broker, group));
+    changes.producers.emplace(group, entry_or_empty(broker, group).producers);
+  }
+  self->send(broker.groups->lag_monitor, std::move(changes));
+}
+
+void update_lag_monitor(pointer self, const topic_name& topic) {
+  const auto& broker = self->state;
+  if (!broker.groups->lag_monitor) return;
+  lag_facts_changed changes;
+  auto& facts = changes.topics[topic];
+  if (const auto* config = topics_of(broker).find(topic)) facts = lag_facts_of(broker, *config);
+  self->send(broker.groups->lag_monitor, std::move(changes));
+}
+
+void end_lag_monitor(pointer self) {
+  const auto actor = std::exchange(self->state.groups->lag_monitor, nullptr);
+  if (!actor) return;
+  self->demonitor(actor.address());
+  self->send_exit(actor, caf::exit_reason::user_shutdown);
+}
+
+bool bury_lag_monitor(const state& broker, const caf::actor_addr& who) {
+  auto& actor = broker.groups->lag_monitor;
+  if (!actor || actor.address() != who) return false;
+  actor = nullptr;
+  return true;
+}
+
+} // namespace cafmq::front_door

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "actors/rules/lag_tracker.hpp"
+#include "messages/lag_snapshot.hpp"
+
+// Between the lag monitor of a broker and its sources.
+
+namespace cafmq {
+
+/// To a consumer group. Response: `group_publication`.
+struct publish_group {
+  bool fresh = false; ///< as in `get_group_summary`
+};
+struct group_publication {
+  std::shared_ptr<const published_group> group;
+};
+using publishing_group_handle = typed_handle<group_publication(publish_group)>;
+
+/// To the broker, which starts the actor if there is none. Response: `found_group_actor`.
+struct find_group_actor {
+  group_name group;
+};
+struct found_group_actor {
+  publishing_group_handle actor;
+};
+using lag_host_handle = typed_handle<found_group_actor(find_group_actor)>;
+
+/// To the cold reader. Response: `scanned_selections`, in the same order.
+struct scan_selections {
+  std::vector<selection_scan> scans;
+};
+struct scanned_selections {
+  std::vector<selected_offsets> selected;
+};
+
+/// The broker to the monitor. An empty value means that the group or topic is gone.
+struct lag_facts_changed {
+  std::map<group_name, std::optional<lag_group_facts>> consumers{};
+  std::map<group_name, producer_group_handle> producers{};
+  std::map<topic_name, std::optional<lag_topic_facts>> topics{};
+};
+
+using lag_monitor_handle = typed_handle<group_list(list_groups), group_description(describe_group),
+                                        encoded_lag_report(get_lag), lag_snapshot(get_lag_snapshot),
+                                        void(lag_facts_changed)>;
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::publish_group)
+CAFMQ_LOCAL_MESSAGE(cafmq::group_publication)
+CAFMQ_LOCAL_MESSAGE(cafmq::find_group_actor)
+CAFMQ_LOCAL_MESSAGE(cafmq::found_group_actor)
+CAFMQ_LOCAL_MESSAGE(cafmq::scan_selections)
+CAFMQ_LOCAL_MESSAGE(cafmq::scanned_selections)
+CAFMQ_LOCAL_MESSAGE(cafmq::lag_facts_changed)

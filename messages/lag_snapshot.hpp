@@ -1,0 +1,29 @@
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <vector>
+
+#include "messages/handles.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+/// To a broker in the same process. Response: `lag_snapshot`.
+struct get_lag_snapshot {
+  bool fresh = false; ///< as in `get_group_summary`
+  /// A group that takes longer has its previous result as an estimate, or is unknown.
+  std::chrono::milliseconds patience{2'000};
+};
+
+struct lag_snapshot {
+  std::vector<std::shared_ptr<const reported_group>> groups; ///< sorted by name, producers first
+  std::chrono::milliseconds age{0}; ///< of the oldest previous result in it
+};
+
+using lag_snapshot_handle = typed_handle<lag_snapshot(get_lag_snapshot)>;
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::get_lag_snapshot)
+CAFMQ_LOCAL_MESSAGE(cafmq::lag_snapshot)

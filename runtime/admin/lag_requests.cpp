@@ -1,0 +1,130 @@
+#include "runtime/admin/lag_requests.hpp"
+
+#include <algorithm>
+#include <future>
+
+#include "messages/names.hpp"
+#include "messages/remoting/native_request.hpp"
+#include "runtime/admin/group_questions.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+/// A remoting connection has no capabilities, but its broker refuses what it does not know.
+template <class Reply, class Request>
+caf::expected<Reply> try_lag_request(const cluster_questions& cluster, const broker_info& broker,
+                                     const Request& request) {
+  const auto routes = cluster.core().routes();
+  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
+  if (!link) return link.error();
+  if (link->handle.node() != routes.node() && !link->capabilities.has(capability::lag_reports))
+    return make_error(errc::not_supported);
+  return cluster.ask<Reply>(caf::actor_cast<lag_report_handle>(link->handle), request);
+}
+
+/// Releases up to 1.3 do not say whether a lag is exact. The offsets give its upper bound.
+caf::expected<lag_report> lag_of_earlier_release(const cluster_questions& cluster,
+                                                 const broker_info& broker,
+                                                 const get_lag& request) {
+  lag_report report;
+  if (request.group.value.empty()) {
+    auto list = cluster.try_broker<group_list>(broker, list_groups{request.fresh});
+    if (!list) return list.error();
+    report.groups.reserve(list->groups.size());
+    for (auto& summary : list->groups)
+      report.groups.push_back({{std::move(summary), {}, {}}});
+  } else {
+    auto found = cluster.try_broker<group_description>(
+      broker, cafmq::describe_group{request.group, request.fresh});
+    if (!found) return found.error();
+    report.groups.push_back({std::move(*found)});
+  }
+  for (auto& one : report.groups) {
+    if (one.group.summary.lag > 0) one.details.accuracy = lag_accuracy::estimated;
+    if (one.group.summary.model == message_model::broadcasting)
+      one.details.accuracy = lag_accuracy::unknown;
+    for (const auto& queue : one.group.queues)
+      add_details({lag_accuracy::exact, {{queue.queue.topic, queue.lag()}}}, one.details);
+  }
+  return report;
+}
+
+caf::expected<lag_report> lag_report_of(const cluster_questions& cluster, const broker_info& broker,
+                                        const get_lag& request) {
+  const auto encoded = try_lag_request<encoded_lag_report>(cluster, broker, request);
+  if (!encoded && code_of(encoded.error()) == errc::not_supported)
+    return lag_of_earlier_release(cluster, broker, request);
+  if (!encoded) return encoded.error();
+  auto report = remoting::decode_native<lag_report>(encoded->bytes, SIZE_MAX);
+  if (!report) return report;
+  for (auto& one : report->groups)
+    for (std::size_t i = 0; i < std::min(one.excluded.size(), one.group.queues.size()); ++i)
+      one.group.queues[i].excluded = one.excluded[i];
+  return report;
+}
+
+} // namespace
+
+std::vector<caf::expected<lag_report>> lag_reports_of(const cluster_questions& cluster,
+                                                      const std::vector<broker_info>& brokers,
+                                                      const get_lag& request) {
+  std::vector<caf::expected<lag_report>> reports;
+  if (brokers.empty()) return reports;
+  std::vector<std::future<caf::expected<lag_report>>> others;
+  others.reserve(brokers.size());
+  for (std::size_t i = 1; i < brokers.size(); ++i)
+    others.push_back(std::async(std::launch::async, [&, i] {
+      const visit here;
+      return lag_report_of(cluster, brokers[i], request);
+    }));
+  reports.reserve(brokers.size());
+  reports.push_back(lag_report_of(cluster, brokers.front(), request));
+  for (auto& one : others)
+    reports.push_back(one.get());
+  return reports;
+}
+
+void add_details(const lag_details& from, lag_details& whole) {
+  whole.accuracy = std::max(whole.accuracy, from.accuracy);
+  for (const auto& one : from.topics) {
+    const auto sum =
+      std::ranges::lower_bound(whole.topics, one.topic, {}, &topic_lag_details::topic);
+    if (sum == whole.topics.end() || sum->topic != one.topic) {
+      whole.topics.insert(sum, one);
+      continue;
+    }
+    sum->at_most += one.at_most;
+    sum->is_dropped |= one.is_dropped;
+    sum->is_read_unordered |= one.is_read_unordered;
+  }
+}
+
+deleted_group remove_topic_from_group(const cluster_questions& cluster, const group_name& group,
+                                      const topic_name& topic) {
+  const auto known = describe_group(cluster, group);
+  if (std::ranges::count(known.summary.subscriptions, topic, &subscription::topic) > 0)
+    refuse(errc::no_permission, "members of group " + group.value + " subscribe to topic "
+                                  + topic.value + "; stop them, or change their subscription");
+  deleted_group result{{}, known.unreachable};
+  for (const auto& [queue, position] : known.queues)
+    if (queue.topic == topic && std::ranges::count(result.brokers, queue.broker) == 0)
+      result.brokers.push_back(queue.broker);
+  if (result.brokers.empty() && result.unreachable.empty())
+    refuse(errc::topic_not_exist, "group " + group.value + " has no offsets in topic " + topic.value
+                                    + "; see its topics with: cafmq group show " + group.value);
+  for (const auto& name : result.brokers) {
+    const auto broker = cluster.masters({.broker = name.value}).front();
+    const auto done =
+      try_lag_request<offsets_committed>(cluster, broker, remove_group_topic{group, topic});
+    if (!done && code_of(done.error()) == errc::not_supported)
+      refuse(errc::not_supported, "broker " + name.value
+                                    + " cannot remove a topic from a group; upgrade it to CafMQ "
+                                      "1.4 or later, and repeat this");
+    if (!done) refuse(broker, done.error());
+  }
+  return result;
+}
+
+} // namespace cafmq::administration

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "runtime/admin/cluster_questions.hpp"
+
+namespace cafmq::administration {
+
+/// Asks the brokers at the same time, also those of earlier releases. In their order.
+std::vector<caf::expected<lag_report>> lag_reports_of(const cluster_questions& cluster,
+                                                      const std::vector<broker_info>& brokers,
+                                                      const get_lag& request);
+
+/// Adds what another broker reports of the same group.
+void add_details(const lag_details& from, lag_details& whole);
+
+/// See `admin::remove_group_topic`.
+deleted_group remove_topic_from_group(const cluster_questions& cluster, const group_name& group,
+                                      const topic_name& topic);
+
+} // namespace cafmq::administration

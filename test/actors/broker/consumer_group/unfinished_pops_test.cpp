@@ -1,0 +1,41 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/consumer_group/delivery_table.hpp"
+#include "actors/broker/consumer_group/unfinished_pops.hpp"
+#include "messages/codec/properties.hpp"
+
+namespace cafmq::unfinished_pops_test {
+
+const pop_progress two_open{{{"orders"}, {0}}, 1, 1, {200}, {{{3}, 1, 5'000}, {{7}, 1, 500}}};
+
+TEST_CASE("unfinished_pops: saved pops count where they agree with the offset") {
+  const auto left =
+    unfinished_pops_in({two_open}, {3}, {{200}, {205}}, 1'000).value_or(unfinished_pops{});
+  CHECK(left.hidden.messages == 1);
+  CHECK(left.visible.messages == 1);
+  CHECK(left.first_retained.value == 3);
+  CHECK(left.next.value == 201);
+  CHECK(left.finished_early == 1);
+  CHECK(unfinished_pops_in({two_open}, {7}, {}, 1'000).value_or(left).hidden.messages == 0);
+  CHECK_FALSE(unfinished_pops_in({two_open}, {2}, {}, 1'000).has_value());
+}
+
+TEST_CASE("unfinished_pops: of what was passed over, only blocked message groups are left") {
+  auto saved = two_open;
+  saved.ahead = {{900}, {}, {{key_number("a"), {200}}, {key_number("b"), {300}}}};
+  const auto left = unfinished_pops_in({saved}, {3}, {}, 0).value_or(unfinished_pops{});
+  REQUIRE(left.passed == offset_span{{200}, {900}});
+  const auto is_left = [&](std::int64_t offset, const char* key) {
+    std::string properties;
+    append_property(properties, property::sharding_key, key);
+    return (*left.was_passed)({offset}, properties);
+  };
+  CHECK(is_left(250, "a"));
+  CHECK_FALSE(is_left(250, "b"));
+  CHECK(is_left(300, "b"));
+  CHECK_FALSE(is_left(300, "c"));
+  saved.ahead.backlogs[key_number("b")] = {301};
+  CHECK(unfinished_pops_in({saved}, {3}, {}, 0).value_or(left).passed_hash != left.passed_hash);
+}
+
+} // namespace cafmq::unfinished_pops_test
