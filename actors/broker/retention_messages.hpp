@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -40,6 +41,8 @@ struct use_position_source {
 /// pending. Response: `copy_appended` with the position from which it needs more. Error: io_error.
 struct append_retained {
   byte_block records; ///< none: only the response is wanted
+  /// The master's log, if the records are to wait for the `begin_copy` that replaces this one.
+  std::optional<log_extent> staged_for{};
 };
 using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
 

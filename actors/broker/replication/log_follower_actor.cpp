@@ -9,6 +9,7 @@
 #include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/learner_requests_actor.hpp"
+#include "actors/broker/replication/log_follower_state_actor.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/retention_messages.hpp"
 #include "actors/rules/site_rules.hpp"
@@ -37,41 +38,6 @@ using follower_inbox = extended_handle<log_follower_handle, void(follower_tick)>
 /// Waits between attempts: the first is short, since a master may be back at once.
 constexpr std::chrono::milliseconds retry_first{50};
 constexpr std::chrono::milliseconds retry_longest{1'000};
-
-struct log_follower_state {
-  static inline const char* name = "log_follower";
-
-  broker_config config;
-  log_follower_parts parts;
-  duty_keeper_handle keeper; ///< who is told the news; it gave the order
-
-  follow_member order;
-  bool is_wanted = false;
-  /// Grows with each attempt: what an earlier one still hears does not count.
-  std::uint64_t attempt = 0;
-  bool is_under_way = false; ///< an attempt is
-  broker_handle master;      ///< null: not linked
-  caf::actor_clock::time_point heard{};
-  caf::actor_clock::time_point next_attempt{};
-  caf::actor_clock::time_point reminder = caf::actor_clock::time_point::max(); ///< the earliest
-  std::chrono::milliseconds retry{retry_first};
-  bool wants_metadata = false; ///< catching up: what is here must be taken first
-  follow_news last;
-  /// Of this order: the master lacks what this log must keep, or the two logs differ where their
-  /// epochs say that they are equal.
-  bool is_master_stale = false;
-  bool logs_differ = false;
-  bool has_misfit = false; ///< the master's records did not fit, so the damaged end must go
-  std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
-
-  // Of this attempt.
-  log_description other; ///< the default for a replica of an earlier release
-  bool describes_log = false;
-  log_position received;    ///< the next piece begins here
-  log_position appended;    ///< all that a fetch may acknowledge
-  std::int32_t fetches = 0; ///< sent, and their pieces not appended yet
-  std::int32_t fetches_max = 1;
-};
 
 using follower_pointer = follower_inbox::stateful_pointer<log_follower_state>;
 
@@ -249,16 +215,16 @@ void follow_metadata(follower_pointer self) {
 }
 
 /// D23: the pending records of segments that the master has deleted come before its log.
-void copy_retained(follower_pointer self, byte_block records, log_position log_begin,
+void copy_retained(follower_pointer self, append_retained more, log_position log_begin,
                    const std::function<void()>& then) {
   if (log_begin.value == 0) return then();
-  const auto ask_master = [=](const copy_appended& copied) {
+  const auto ask_master = [=, staged_for = more.staged_for](const copy_appended& copied) {
     request_master<log_piece>(
       self, retained_request(copied.end, log_begin),
       [=, attempt = self->state.attempt](const log_piece& piece) {
         if (attempt != self->state.attempt) return;
         self->state.heard = self->clock().now();
-        copy_retained(self, piece.bytes, log_begin, then);
+        copy_retained(self, {piece.bytes, staged_for}, log_begin, then);
       },
       [=, attempt = self->state.attempt](const caf::error& why) {
         if (attempt != self->state.attempt) return;
@@ -267,7 +233,7 @@ void copy_retained(follower_pointer self, byte_block records, log_position log_b
       });
   };
   ask<copy_appended>(self, caf::actor_cast<retained_copy_handle>(self->state.parts.commit_log),
-                     append_retained{std::move(records)}, ask_master);
+                     std::move(more), ask_master);
 }
 
 copy_plan choose_plan(log_follower_state& state, const log_extent& own, const followed_log& other) {
@@ -297,18 +263,10 @@ bool replaces_damaged_end(const log_follower_state& state, const log_extent& own
 }
 
 /// A diverged end is set aside first, and by itself: what is copied again after that is no loss.
-void begin(follower_pointer self, const log_extent& own, const followed_log& other) {
+void begin_as_planned(follower_pointer self, const log_extent& own, const followed_log& other,
+                      const copy_plan& plan) {
   auto& state = self->state;
-  const auto plan = choose_plan(state, own, other);
-  if (plan.next == copy_plan::how::refuse)
-    return give_up(self, follow_state::refused, plan.problem);
-  if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
   const bool is_anew = plan.next == copy_plan::how::begin_anew;
-  if (is_anew && state.parts.is_learner && own.has_messages && own.end < other.log.begin) {
-    state.last.is_overtaken = true;
-    log::warn("learner-overtaken", "the master has deleted ", other.log.begin - own.end,
-              " bytes that this learner had not copied yet; it copies the log afresh");
-  }
   begin_copy how;
   how.keep_until = std::min(other.common_end, own.end);
   how.common_bytes = other.common_bytes;
@@ -339,6 +297,24 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
       follow_metadata(self);
     });
   });
+}
+
+void begin(follower_pointer self, const log_extent& own, const followed_log& other) {
+  auto& state = self->state;
+  const auto plan = choose_plan(state, own, other);
+  if (plan.next == copy_plan::how::refuse)
+    return give_up(self, follow_state::refused, plan.problem);
+  if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
+  if (plan.next != copy_plan::how::begin_anew || !state.parts.is_learner || !own.has_messages
+      || own.end >= other.log.begin)
+    return begin_as_planned(self, own, other, plan);
+  state.last.is_overtaken = true;
+  log::warn("learner-overtaken", "the master has deleted ", other.log.begin - own.end,
+            " bytes that this learner had not copied yet; it copies the log afresh");
+  // An empty log keeps its retained records, and only fetches the rest.
+  if (own.end == own.begin) return begin_as_planned(self, own, other, plan);
+  copy_retained(self, {{}, other.log}, other.log.begin,
+                [=] { begin_as_planned(self, own, other, plan); });
 }
 
 void ask_to_follow(follower_pointer self, const log_extent& known,

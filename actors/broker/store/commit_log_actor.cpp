@@ -401,11 +401,7 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
       self->state.position_source = given.source;
       self->state.fetch_positions(false);
     },
-    [=](const append_retained& more) -> caf::result<copy_appended> {
-      const auto end = self->state.store().append_retained(more.records.span());
-      if (!end) return end.error();
-      return copy_appended{*end};
-    },
+    [=](const append_retained& more) { return self->state.take_retained(more); },
   };
 }
 

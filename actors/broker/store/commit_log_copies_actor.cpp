@@ -133,6 +133,7 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
     if (consumers.is_known()) store().find_starts(consumers, retention_time());
     is_copy = false;
     has_led = true;
+    static_cast<void>(staged.discard(store())); // or at the next change of role
     repeats.take_over(now(), store().has_deferred_messages());
     copies.set_rule(order.rule);
     store().hold_back(order.rule == copy_rule::all_copies);
@@ -146,7 +147,11 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
   return change_log([=, this]() -> caf::expected<void> {
     const auto end = store().end();
     const auto messages_end = store().messages_end();
-    const auto begun = store().begin_copy(how);
+    // The lost site has crashed, so its manifest may lack the last minute of acknowledgements.
+    if (parts.counters && parts.counters->is_learner && how.keep_until < end)
+      store().assume_acknowledged();
+    auto begun = store().begin_copy(how);
+    if (begun) begun = staged.install(store(), how);
     tell_metadata_store();
     if (!begun) return begun.error();
     // Without controllers the lease never ends, and a master acknowledges all that it stores. The
@@ -165,8 +170,18 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
     repeats = {};
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });
+    search_stalls(); // what is set aside is reported at once
+    report();
     return caf::unit;
   });
+}
+
+caf::result<copy_appended> commit_log_state::take_retained(const append_retained& more) {
+  const auto end = more.staged_for
+                     ? staged.add(store(), *more.staged_for, more.records.span(), now())
+                     : store().append_retained(more.records.span());
+  if (!end) return end.error();
+  return copy_appended{*end};
 }
 
 /// Also a piece that does not fit is taken up to where it stops to fit.

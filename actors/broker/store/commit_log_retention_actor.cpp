@@ -119,6 +119,7 @@ void commit_log_state::retention_tick() {
   last_retention_tick = now();
   if (skips_retention_round) return;
   is_search_due |= retention_rounds++ % rounds_per_search == 0;
+  if (is_copy) search_stalls(); // a copy only lists its set-aside files
   start_cleaning();
 }
 

@@ -21,6 +21,7 @@
 #include "actors/broker/store/repeat_window.hpp"
 #include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
+#include "actors/broker/store/staged_copy.hpp"
 #include "actors/broker/store/topic_deleter_actor.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/type_ids.hpp"
@@ -127,6 +128,7 @@ struct commit_log_state {
   std::shared_ptr<const tier_policy> tier_facts;                          // of this master epoch
   std::pair<std::int64_t, log_position> tier_seen{-1, {}};
   alert_table alerts;
+  staged_copy staged;
   wall_time_ms last_backup = 0;
 
   std::shared_ptr<store_scan> scan; // null: none is in progress
@@ -236,6 +238,7 @@ struct commit_log_state {
   caf::result<log_extent> change_log(std::function<caf::expected<void>()> change);
   caf::result<log_extent> lead(const lead_log& order);
   caf::result<log_extent> follow(const begin_copy& how);
+  caf::result<copy_appended> take_retained(const append_retained& more);
   caf::expected<copy_appended> append(const log_piece& piece);
   caf::result<log_healed> heal(const heal_log& gift);
   void let_copy();

@@ -263,6 +263,8 @@ public:
   /// store_corrupt, when a record does not fit there: what came before it is taken;
   /// service_not_available.
   caf::expected<void> append_copy(const log_piece& piece, wall_time_ms now);
+  /// What the next truncation removes counts as acknowledged, whatever a crash has forgotten.
+  void assume_acknowledged() { acknowledged_ = visible_; }
   /// Adds pending records of the master's expired segments. Returns the position from which more
   /// are needed. Error: io_error.
   caf::expected<log_position> append_retained(std::span<const std::uint8_t> records);
