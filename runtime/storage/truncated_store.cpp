@@ -9,8 +9,10 @@
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq {
 
@@ -89,8 +91,67 @@ std::optional<send_batch> resending(const record_view& record) {
   batch.queue = message.own.id;
   batch.drafts = byte_block{std::move(message.draft)};
   batch.repeated = true; // the master may have it, also from an interrupted run
+  batch.any_type = true; // a released timer or transaction looks like a normal message
   return batch;
 }
+
+class change_collector {
+public:
+  truncated_changes found;
+
+  void learn(const record_view& record) {
+    if (record.topic == metadata_topic) return learn_metadata(record);
+    if (record.topic != timer_topic) return;
+    const auto name = recall_name(record.properties);
+    const auto plus = name.find('+');
+    if (const auto code = timer_code(record.properties); code >= 0)
+      timers_.insert(name);
+    else if (plus != std::string::npos)
+      found.recalls.push_back(
+        {{name.substr(plus + 1), {name.substr(0, plus)}, -code}, timers_.contains(name)});
+  }
+
+private:
+  void learn_metadata(const record_view& record) {
+    const auto part = decode_metadata_part(record.body);
+    if (!part) return;
+    if (part->first == record.offset) text_.clear();
+    text_ += part->text;
+    if (!part->is_last) return;
+    if (const auto change = decode_metadata_change(std::exchange(text_, {})))
+      for (const auto& entry : *change)
+        apply(entry, part->snapshot == part->first);
+  }
+
+  /// A snapshot also repeats what both logs have. Only a topic says how old it is.
+  void apply(const metadata_entry& entry, bool is_snapshot) {
+    if (const auto* topics = std::get_if<topic_changes>(&entry)) {
+      for (const auto& one : topics->removed) {
+        found.topics.erase(one);
+        found.deleted_topics.insert(one);
+      }
+      for (const auto& one : topics->changed) {
+        found.topics[one.topic] = one;
+        found.deleted_topics.erase(one.topic);
+      }
+    }
+    if (is_snapshot) return;
+    found.has_settings |= std::holds_alternative<shared_settings>(entry);
+    if (const auto* groups = std::get_if<group_changes>(&entry)) {
+      for (const auto& one : groups->removed) {
+        found.groups.erase(one);
+        found.deleted_groups.insert(one);
+      }
+      for (const auto& [name, one] : groups->changed) {
+        found.groups[name] = one;
+        found.deleted_groups.erase(name);
+      }
+    }
+  }
+
+  std::string text_; // of a change that spans records
+  std::set<std::string> timers_;
+};
 
 caf::expected<void> for_each_in(store_directory& directory, const truncated_file& one,
                                 const std::function<void(const record_view&)>& visit) {
@@ -123,6 +184,19 @@ read_truncated(store_directory& directory, const std::function<void(truncated_me
     paths.push_back(one.path);
   }
   return paths;
+}
+
+caf::expected<truncated_changes> read_truncated_changes(store_directory& directory) {
+  const auto files = truncated_files(directory);
+  if (!files) return files.error();
+  change_collector changes;
+  for (const auto& one : *files) {
+    if (auto read = for_each_in(directory, one, [&](const auto& record) { changes.learn(record); });
+        !read)
+      return read.error();
+    changes.found.paths.push_back(one.path);
+  }
+  return std::move(changes.found);
 }
 
 } // namespace cafmq

@@ -2,10 +2,14 @@
 
 #include <caf/expected.hpp>
 #include <functional>
+#include <map>
+#include <set>
 #include <string>
 
 #include "actors/broker/store/store_directory.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
+#include "messages/operations.hpp"
 #include "messages/producing.hpp"
 
 namespace cafmq {
@@ -21,5 +25,23 @@ struct truncated_message {
 /// be running. Returns the paths of the files. Error: io_error.
 caf::expected<std::vector<std::string>>
 read_truncated(store_directory& directory, const std::function<void(truncated_message)>& visit);
+
+/// What else the folder holds. Of each topic and group, it has the last state.
+struct truncated_changes {
+  struct recall {
+    recall_in_topic request;
+    bool has_timer = false; ///< the recalled message is in the folder, too
+  };
+  std::map<topic_name, topic_config> topics;
+  std::map<group_name, group_settings> groups;
+  std::set<topic_name> deleted_topics;
+  std::set<group_name> deleted_groups;
+  bool has_settings = false;
+  std::vector<recall> recalls;
+  std::vector<std::string> paths;
+};
+
+/// Error: io_error.
+caf::expected<truncated_changes> read_truncated_changes(store_directory& directory);
 
 } // namespace cafmq

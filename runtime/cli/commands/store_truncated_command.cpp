@@ -1,13 +1,17 @@
 #include "runtime/cli/commands/store_truncated_command.hpp"
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
 
+#include "runtime/admin/reconciliation.hpp"
+#include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/terminal/progress.hpp"
 #include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/store_dump.hpp"
@@ -35,27 +39,39 @@ exit_code list_truncated(const truncated_options& options, store_directory& stor
   return exit_code::ok;
 }
 
+std::string reconciliation_text(const reconciliation& done) {
+  auto text = grouped(done.sent) + " messages were resent\n";
+  if (done.recalled > 0) text += grouped(done.recalled) + " timers were recalled\n";
+  for (const auto& one : done.restored)
+    text.append("restored: ").append(printable_line(one)).append("\n");
+  for (const auto& one : done.skipped)
+    text.append("not repeated: ").append(printable_line(one)).append("\n");
+  return text;
+}
+
 exit_code resend_truncated(const truncated_options& options, store_directory& store) {
-  auto cluster = open_admin(options);
   progress_line progress{"sent", 0};
-  std::int64_t count = 0;
-  const auto files = read_truncated(store, [&](const truncated_message& one) {
-    if (const auto sent = cluster.send_again(one.again, {options.broker},
-                                             one.record.store_timestamp, one.record.position);
-        !sent)
-      throw command_failed(exit_code::failed,
-                           "after " + grouped(count) + " messages, one for topic "
-                             + one.again.topic.value + " failed: " + sent.sentence()
-                             + ". Nothing was deleted; the command can be repeated");
-    progress.update(++count);
-  });
-  if (!files) throw command_failed(exit_code::failed, sentence(files.error()));
-  for (const auto& path : *files)
-    if (const auto removed = store.remove(path); !removed)
-      throw command_failed(exit_code::failed, sentence(removed.error()));
-  print(options.json ? json_line{}.number("sent", count).str() + "\n"
-                     : grouped(count) + " messages were resent\n");
-  return exit_code::ok;
+  std::int64_t count = 0, refused_count = 0;
+  const auto done = reconcile(client{client_settings(options).client, spoken_log()}, store,
+                              {options.broker}, [&](const auto&) { progress.update(++count); });
+  if (!done)
+    throw command_failed(exit_code::failed, "stopped after " + grouped(count) + " messages: "
+                                              + done.sentence() + ". The command can be repeated");
+  for (const auto& [subject, one] : done->refused) {
+    refused_count += one.count;
+    std::fprintf(stderr, "cafmq: %s refused for %s: %s\n", grouped(one.count).c_str(),
+                 printable_line(subject).c_str(), printable_line(one.reason).c_str());
+  }
+  json_line line;
+  line.number("sent", done->sent).number("recalled", done->recalled);
+  line.number("refused", refused_count).texts("restored", done->restored);
+  print(options.json ? line.texts("notRepeated", done->skipped).str() + "\n"
+                     : reconciliation_text(*done));
+  if (refused_count == 0) return exit_code::ok;
+  throw command_failed(exit_code::failed,
+                       "the files are kept. Remove the cause and repeat the command, or give the "
+                       "refused records up by deleting "
+                         + options.directory + "/truncated");
 }
 
 exit_code run_truncated(const truncated_options& options) {
@@ -76,13 +92,17 @@ void add_truncated_command(CLI::App& store, action& chosen) {
     ->required();
   auto* resend = command->add_flag("--resend", options->resend,
                                    "Send them to the cluster, and then delete them here");
-  command->add_option("--broker", options->broker, "Send them to this broker name")->needs(resend);
+  command
+    ->add_option("--broker", options->broker, "Send them to this broker name, not the store's own")
+    ->needs(resend);
   add_client_options(*command, *options);
   command->footer(
     "A replica sets aside what its new master lacks. The messages keep their ids, delivery times "
     "and open transactions. Consumers get them again if they had them before the truncation. In a "
-    "compacted topic, a key keeps its newer value.\n"
-    "--json prints the lines of store dump, or with --resend one line: sent.");
+    "compacted topic, a key keeps its newer value. --resend also restores topics, groups, recalls "
+    "and commits. It goes on after a refusal, and then keeps the files and exits with 1.\n"
+    "--json prints the lines of store dump, or with --resend one line: sent, recalled, refused, "
+    "restored, notRepeated.");
   command->callback([&chosen, options] { chosen = [options] { return run_truncated(*options); }; });
 }
 

@@ -6,8 +6,8 @@
 
 #include "actors/support/thread_name.hpp"
 #include "messages/errors.hpp"
+#include "runtime/admin/reconciliation.hpp"
 #include "runtime/storage/file_directory.hpp"
-#include "runtime/storage/truncated_store.hpp"
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 #include "runtime/testing/scenario/judge/lane_checks.hpp"
 #include "runtime/testing/scenario/real/event_line.hpp"
@@ -149,20 +149,13 @@ void real_operator::undo_lasting_steps() {
 
 std::string real_operator::resend_truncated(const std::string& replica, const std::string& store) {
   file_directory disk{store};
-  std::string problem;
-  const auto files = read_truncated(disk, [&](const truncated_message& one) {
-    if (!problem.empty()) return;
-    problem = admin_
-                .send_again(one.again, {broker_name_of(scenario_, replica)},
-                            one.record.store_timestamp, one.record.position)
-                .message();
-    if (problem.empty()) note(audit_entry::kind::resent_truncated, "", one.record.body);
-  });
-  if (!files) problem = cafmq::sentence(files.error());
-  if (!problem.empty()) return "what " + replica + " has set aside cannot be resent: " + problem;
-  for (const auto& path : *files)
-    if (const auto removed = disk.remove(path); !removed) return cafmq::sentence(removed.error());
-  return {};
+  const auto done =
+    reconcile(client_, disk, {broker_name_of(scenario_, replica)}, [&](const record_view& one) {
+      note(audit_entry::kind::resent_truncated, "", one.body);
+    });
+  if (done && done->refused.empty()) return {};
+  return "what " + replica + " has set aside cannot be resent: "
+         + (done ? done->refused.begin()->second.reason : done.sentence());
 }
 
 // -- steps ----------------------------------------------------------------------------------------

@@ -107,7 +107,10 @@ bool resend_truncated_on(simulation::deterministic_system& system, const broker_
   });
   if (!files) return false;
   for (auto& [message, batch] : batches) {
-    batch.queue = {0}; // which every topic has
+    const auto known =
+      system.await<topic_configs>(broker, get_topic_configs{batch.topic}, operator_limit);
+    batch.queue.value %=
+      known && !known->topics.empty() ? std::max(known->topics.front().write_queues, 1) : 1;
     if (!system.await<send_receipt>(broker, batch, operator_limit)) return false;
     sent(message);
   }

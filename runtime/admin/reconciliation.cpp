@@ -1,0 +1,286 @@
+#include "runtime/admin/reconciliation.hpp"
+
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "actors/rules/name_rules.hpp"
+#include "config/cluster_changes.hpp"
+#include "messages/codec/group_json.hpp"
+#include "messages/codec/metadata_json.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/compaction.hpp"
+#include "messages/gateway_requests.hpp"
+#include "messages/group_flow.hpp"
+#include "messages/names.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/operation_questions.hpp"
+#include "runtime/admin/topic_questions.hpp"
+#include "runtime/admin/transaction_questions.hpp"
+#include "runtime/storage/truncated_store.hpp"
+
+namespace cafmq::reconciling {
+
+namespace {
+
+constexpr std::size_t in_flight_count_max = 32;
+constexpr std::size_t in_flight_bytes_max = std::size_t{1} << 20;
+constexpr std::int32_t transactions_max = 100'000;
+
+/// Whether the broker objects to this one request. After any other error, the next would fail too.
+bool is_refusal(errc code) {
+  return code == errc::message_illegal || code == errc::no_permission
+         || code == errc::topic_not_exist || code == errc::invalid_parameter
+         || code == errc::not_supported;
+}
+
+/// Each broker has a system topic with its name.
+broker_info target_of(const cluster_questions& cluster, const store_directory& store,
+                      const broker_name& broker) {
+  if (!broker.value.empty()) return cluster.masters({.broker = broker.value}).front();
+  auto [masters, missing] = cluster.find_masters();
+  if (masters.size() == 1 && missing.empty()) return masters.front();
+  const auto text = store.read_small("config/topics.json");
+  const auto own = read_topics_json(text ? text->value_or("") : "");
+  std::erase_if(masters,
+                [&](const auto& one) { return !own || !own->topics.contains({one.name.value}); });
+  if (masters.size() != 1)
+    refuse(errc::invalid_parameter, "no running master is that of " + store.description()
+                                      + "; start it, or name another one with --broker");
+  return masters.front();
+}
+
+class replay {
+public:
+  replay(const cluster_questions& cluster, broker_info master, const truncated_changes& changes,
+         const std::function<void(const record_view&)>& on_sent)
+      : cluster_(cluster), master_(std::move(master)), changes_(changes), on_sent_(on_sent) {
+    auto link = cluster.ask<broker_link>(cluster.core().routes(), connect_broker{master_.address});
+    if (!link) refuse(master_, link.error());
+    link_ = std::move(*link);
+  }
+
+  reconciliation run(store_directory& store) {
+    restore_definitions();
+    for (const auto& one : changes_.recalls)
+      attempt("topic " + one.request.topic.value, [&] { recall(one); });
+    list_undecided();
+    const auto read = read_truncated(store, [&](truncated_message one) {
+      attempt("topic " + one.again.topic.value, [&] { enqueue(one.record, std::move(one.again)); });
+      if (batches_.size() >= in_flight_count_max || bytes_ >= in_flight_bytes_max) flush();
+    });
+    if (!read) refuse(read.error());
+    flush();
+    return std::move(report_);
+  }
+
+private:
+  void attempt(const std::string& subject, const std::function<void()>& work) {
+    try {
+      work();
+    } catch (const refused& end) {
+      if (!is_refusal(end.why.code)) throw;
+      if (auto& one = report_.refused[subject]; one.count++ == 0) one.reason = end.why.sentence;
+    }
+  }
+
+  void restore_definitions() {
+    for (const auto& one : changes_.topics)
+      if (!is_system_topic(one.first, master_.cluster, master_.name) && !is_of_group(one.first))
+        attempt("topic " + one.first.value, [&] { restore_topic(one.second); });
+    for (const auto& one : changes_.groups)
+      attempt("group " + one.first.value, [&] { restore_group(one.first, one.second); });
+    // Either may have been used since.
+    for (const auto& one : changes_.deleted_topics)
+      if (!is_of_group(one) && topic_at_master(one))
+        report_.skipped.push_back("the deletion of topic " + one.value);
+    for (const auto& one : changes_.deleted_groups)
+      report_.skipped.push_back("the deletion of group " + one.value);
+    if (changes_.has_settings) report_.skipped.emplace_back("a change of the broker's settings");
+  }
+
+  static bool is_of_group(const topic_name& topic) {
+    return is_retry_topic(topic) || is_dead_letter_topic(topic);
+  }
+
+  std::optional<topic_config>& topic_at_master(const topic_name& topic) {
+    if (const auto known = topics_.find(topic); known != topics_.end()) return known->second;
+    const auto found = cluster_.try_broker<topic_configs>(master_, get_topic_configs{topic});
+    if (!found && code_of(found.error()) != errc::topic_not_exist) refuse(master_, found.error());
+    auto& entry = topics_[topic];
+    if (found && !found->topics.empty()) entry = found->topics.front();
+    return entry;
+  }
+
+  /// The master may have deleted any older topic. Only the native protocol can ask for that.
+  wall_time_ms last_deletion() {
+    if (link_.handle.node() == cluster_.core().system().node()
+        || !link_.capabilities.has(capability::definitions))
+      return INT64_MAX;
+    if (!last_deletion_) {
+      const auto known = cluster_.ask<broker_definitions>(
+        caf::actor_cast<definitions_handle>(link_.handle), get_definitions{});
+      if (!known) refuse(master_, known.error());
+      last_deletion_ = known->last_deletion;
+    }
+    return *last_deletion_;
+  }
+
+  void set_topic(const topic_config& wanted) {
+    topics_[wanted.topic] =
+      cluster_.ask_broker<topic_changed>(master_, update_topic{wanted}).config;
+    report_.restored.push_back("topic " + wanted.topic.value);
+  }
+
+  /// Like a broker that has missed a change. A permission could close the topic to its messages.
+  void restore_topic(const topic_config& own) {
+    const auto there = topic_at_master(own.topic);
+    if (!there && own.created > last_deletion()) return set_topic(own);
+    if (!there)
+      return report_.skipped.push_back("the creation of topic " + own.topic.value
+                                       + ", which may have been deleted since");
+    auto missed = changes_in(own);
+    if (missed.erase(topic_field::perm) > 0 && own.perm != there->perm)
+      report_.skipped.push_back("the permission of topic " + own.topic.value);
+    auto wanted = *there;
+    if (!missed.empty()) apply_missed_changes(wanted, missed);
+    if (wanted != *there) set_topic(wanted);
+  }
+
+  /// Revisions only count changes, so they cannot tell which side has made the later one.
+  void restore_group(const group_name& group, const group_settings& own) {
+    const auto behavior = [](const group_settings& one) {
+      return std::tie(one.consume_orderly, one.consume_enable, one.retry_times_max, one.attributes);
+    };
+    const group_settings usual;
+    if (own.is_deleted || (own.revision == 0 && behavior(own) == behavior(usual))) return;
+    const auto found = cluster_.ask<group_config>(
+      caf::actor_cast<gateway_host_handle>(link_.handle), get_group_config{group});
+    if (!found && code_of(found.error()) != errc::group_not_exist) refuse(master_, found.error());
+    const auto there = found ? decode_group_settings(found->json) : usual;
+    if (behavior(there) == behavior(own)) return;
+    if (there.revision > 0 || behavior(there) != behavior(usual) || !own.consume_enable
+        || own.attributes.contains(lane_parent_attribute))
+      return report_.skipped.push_back("the settings of group " + group.value);
+    administration::configure_group_on(
+      cluster_, master_,
+      {group, own.retry_times_max, 1, own.consume_orderly ? 1 : 0, own.attributes});
+    report_.restored.push_back("group " + group.value);
+  }
+
+  /// Also of a timer that is set aside here: a replica without the recall may have resent it.
+  void recall(const truncated_changes::recall& one) {
+    const auto done = cluster_.ask<message_recalled>(
+      caf::actor_cast<topic_recall_handle>(link_.handle), one.request);
+    const auto code = done ? errc::none : code_of(done.error());
+    if (done)
+      ++report_.recalled;
+    else if (code != errc::message_not_found && code != errc::invalid_parameter
+             && code != errc::topic_not_exist)
+      refuse(master_, done.error());
+    else if (!one.has_timer)
+      report_.skipped.push_back("the recall of message " + one.request.unique_key
+                                + ", which no longer waits at this broker");
+  }
+
+  /// A user who may only send leaves these transactions to their producers.
+  void list_undecided() {
+    try {
+      for (const auto list :
+           {administration::open_transactions, administration::parked_transactions})
+        for (const auto& one : list(cluster_, transactions_max).transactions)
+          if (one.broker == master_.name)
+            undecided_.emplace(one.facts.queue.topic, one.facts.unique_key);
+    } catch (const refused& end) {
+      if (end.why.code != errc::no_permission) throw;
+    }
+  }
+
+  /// The master has the half message and lacks the commit. A send would leave it open.
+  bool commit_undecided(const record_view& record) {
+    const std::string id{find_property(record.properties, property::unique_key)};
+    if (!undecided_.contains({{std::string{record.topic}}, id})) return false;
+    try {
+      const auto half = administration::describe_transaction(cluster_, id);
+      return half.broker == master_.name && half.message.born_timestamp() == record.born_timestamp
+             && administration::resolve_transaction(cluster_, id, transaction_state::commit)
+                  == transaction_end::committed;
+    } catch (const refused& end) {
+      if (end.why.code != errc::message_not_found) throw;
+      return false; // its producer has just decided
+    }
+  }
+
+  void enqueue(const record_view& record, send_batch batch) {
+    const auto& topic = topic_at_master(batch.topic);
+    if (!topic && changes_.deleted_topics.contains(batch.topic)) return;
+    if (!topic && is_of_group(batch.topic))
+      set_topic({batch.topic, 1, 1, permission::read_write, 0, false, {}});
+    if (!topic)
+      refuse(errc::topic_not_exist,
+             "broker " + master_.name.value + " does not have it; create it to get these messages");
+    if (commit_undecided(record)) return count_sent(record);
+    if (is_compacted(*topic))
+      batch = administration::as_key_copy(cluster_, std::move(batch), record.store_timestamp,
+                                          record.position);
+    batch.queue.value %= std::max(topic->write_queues, 1);
+    bytes_ += batch.drafts.size();
+    batches_.push_back(std::move(batch));
+  }
+
+  void flush() {
+    const auto batches = std::exchange(batches_, {});
+    bytes_ = 0;
+    const auto receipts = cluster_.ask_many<send_receipt>(master_, batches);
+    for (std::size_t i = 0; i < batches.size(); ++i)
+      attempt("topic " + batches[i].topic.value, [&] {
+        if (!receipts[i]) refuse(master_, receipts[i].error());
+        if (receipts[i]->status != send_status::send_ok)
+          refuse(errc::service_not_available,
+                 "the master stored a message without confirmation from a second replica");
+        count_sent(check_record(batches[i].drafts.span()).record);
+      });
+  }
+
+  void count_sent(const record_view& record) {
+    ++report_.sent;
+    on_sent_(record);
+  }
+
+  const cluster_questions& cluster_;
+  broker_info master_;
+  const truncated_changes& changes_;
+  const std::function<void(const record_view&)>& on_sent_;
+  broker_link link_;
+  std::map<topic_name, std::optional<topic_config>> topics_;
+  std::optional<wall_time_ms> last_deletion_;
+  std::set<std::pair<topic_name, std::string>> undecided_;
+  std::vector<send_batch> batches_;
+  std::size_t bytes_ = 0;
+  reconciliation report_;
+};
+
+} // namespace
+
+} // namespace cafmq::reconciling
+
+namespace cafmq {
+
+result<reconciliation> reconcile(const client& through, store_directory& store,
+                                 const broker_name& broker,
+                                 const std::function<void(const record_view&)>& on_sent) {
+  return result_of([&] {
+    const auto changes = read_truncated_changes(store);
+    if (!changes) refuse(changes.error());
+    if (changes->paths.empty()) return reconciliation{};
+    const cluster_questions cluster{through.core()};
+    const auto master = reconciling::target_of(cluster, store, broker);
+    auto report = reconciling::replay{cluster, master, *changes, on_sent}.run(store);
+    if (report.refused.empty())
+      for (const auto& path : changes->paths)
+        if (const auto removed = store.remove(path); !removed) refuse(removed.error());
+    return report;
+  });
+}
+
+} // namespace cafmq
