@@ -15,7 +15,7 @@ namespace cafmq {
 /// A master that has stopped for good in favor of the other site, and the log that it has left.
 struct site_handover {
   std::int64_t epoch = 0; ///< of that master; 0: there is no handover
-  log_position log_end{};
+  log_position log_end{}; ///< without a handover, it carries `chosen_at` of site_rules.hpp
   std::vector<std::int64_t> in_sync{}; ///< who could still be elected in its place
 
   bool operator==(const site_handover&) const = default;
@@ -84,7 +84,9 @@ CAFMQ_INSPECT(site_listing, replicas, others, master, is_ready)
 /// invalid_parameter, for an outdated generation; io_error.
 struct move_site {
   std::int64_t generation = 0;
-  /// True: a learner becomes a replica with what it has. False: a master hands over.
+  /// True: a learner becomes a replica with what it has. False: a master hands over, and a learner
+  /// gives up the handovers of earlier generations. An active replica that is told its own
+  /// generation records that its site was chosen again.
   bool is_active = false;
 };
 CAFMQ_INSPECT(move_site, generation, is_active)

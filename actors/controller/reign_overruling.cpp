@@ -167,7 +167,17 @@ std::optional<begin_reign> reign_course::generation_reign(const registered_reign
         && (longest == nullptr || is_longer(one.report, longest->report)))
       longest = &one;
   if (longest == nullptr || !name.promoted_at) name.promoted_at = now;
-  if (longest == nullptr || now < *name.promoted_at + rules_.lease / 4) return std::nullopt;
+  // A site that was active already: a replica that has not joined yet may have more.
+  const bool awaits_replica =
+    former != nullptr && longest != nullptr
+    && generation_of(longest->report.last_epoch.number) == generation_of(former->reign.epoch)
+    && std::ranges::any_of(former->reign.in_sync, [&](std::int64_t id) {
+         const auto one = name.members.find(id);
+         return one == name.members.end() || one->second.report.epoch != floor;
+       });
+  if (longest == nullptr
+      || now < *name.promoted_at + (awaits_replica ? rules_.lease * 2 : rules_.lease / 4))
+    return std::nullopt;
   name.promoted_at.reset();
   name.takeover.reset();
   auto next = reign_of(*longest, former, name);

@@ -30,11 +30,13 @@ std::int64_t next_generation(const site_view& all, const site_view& name) {
   return result;
 }
 
+auto log_rank(const site_replica& one) { return std::pair{one.epoch, one.log_end}; }
+
 /// Null: none is running.
 const site_replica* best_learner(const site_view& name) {
   const site_replica* result = nullptr;
   for (const auto& one : name.own)
-    if (is_running(one) && (result == nullptr || one.log_end > result->log_end)) result = &one;
+    if (is_running(one) && (result == nullptr || log_rank(one) > log_rank(*result))) result = &one;
   return result;
 }
 
@@ -45,6 +47,39 @@ std::int64_t least_lag(const site_view& name) {
       result = one.lag_ms;
   return result;
 }
+
+move_loss loss_of(const site_view& name, const site_replica& best, const site_replica* former) {
+  using enum move_loss::extent;
+  move_loss result{at_least, best.log_end, 0, least_lag(name)};
+  const bool has_stopped =
+    former != nullptr || std::ranges::all_of(name.other, [](const site_replica& one) {
+      return !one.role.is_active && is_running(one);
+    });
+  if (!name.other.empty()) {
+    const auto [epoch, end] =
+      former != nullptr ? std::pair{former->role.handover.epoch, former->role.handover.log_end}
+                        : log_rank(*std::ranges::max_element(name.other, {}, log_rank));
+    // Positions of different generations say nothing about each other.
+    const bool is_comparable =
+      generation_of(epoch) == generation_of(best.epoch) || best.log_end.value == 0;
+    if (is_comparable) result.bytes = std::max<std::int64_t>(0, end - best.log_end);
+    if (has_stopped && best.epoch >= epoch)
+      result.is = result.bytes == 0 ? none : exact;
+    else if (best.role.is_active || (!is_comparable && epoch > best.epoch))
+      result = {diverged, best.log_end};
+  }
+  if (best.log_end.value == 0 && result.is != none) result.is = all;
+  return result;
+}
+
+bool is_promoted(const site_view& name) {
+  const auto newest = newest_move_in(name);
+  return newest.is_to_own_site && std::ranges::any_of(name.own, [&](const site_replica& one) {
+           return one.role.is_active && one.role.generation == newest.generation;
+         });
+}
+
+enum class move_mode : std::uint8_t { planned, patient, forced };
 
 void promote_learners(const site_view& name, std::int64_t generation, broker_move& to) {
   to.is = state::moving;
@@ -62,13 +97,18 @@ void await_handover(const site_replica& former, const site_view& name, broker_mo
                                   : "no learner has the whole log of " + former.address + " yet";
 }
 
-void ask_for_handover(const site_view& all, const site_view& name, broker_move& to) {
+void ask_for_handover(const site_view& all, const site_view& name, move_mode mode,
+                      broker_move& to) {
   const auto* master = master_in(name.other, to.broker);
   const auto lag = least_lag(name);
   const auto& problem = best_learner(name)->problem;
+  const bool waits =
+    mode == move_mode::patient && (problem.empty() || problem.starts_with(store_problem_mark));
   if (master == nullptr) {
     to.awaited = "no master of the other site responds";
-  } else if (lag < 0 || lag > planned_lag_max_ms) {
+  } else if (best_learner(name)->role.is_active) {
+    to.awaited = "both sites serve it, and have not met yet";
+  } else if (lag < 0 || (lag > planned_lag_max_ms && !waits)) {
     to.awaited = (lag < 0 ? "its learners have copied nothing"
                           : "its learners are " + duration_text(lag) + " behind")
                  + (problem.empty() ? "" : " (" + problem + ")");
@@ -79,7 +119,8 @@ void ask_for_handover(const site_view& all, const site_view& name, broker_move& 
   }
 }
 
-broker_move plan_for(const broker_name& broker, const site_view& all, bool is_forced) {
+broker_move plan_for(const broker_name& broker, const site_view& all, move_mode mode) {
+  const bool is_forced = mode == move_mode::forced;
   broker_move result{broker};
   const auto name = part_for(broker, all);
   const auto* best = best_learner(name);
@@ -88,23 +129,31 @@ broker_move plan_for(const broker_name& broker, const site_view& all, bool is_fo
     return result;
   }
   const auto newest = newest_move_in(name);
-  const bool is_promoted = newest.is_to_own_site && std::ranges::any_of(name.own, [&](auto& one) {
-                             return one.role.is_active && one.role.generation == newest.generation;
-                           });
   const auto* former = handover_in(name.other, broker, best->role.generation);
-  if (is_promoted && master_in(name.own, broker, newest.generation) != nullptr) {
+  if (is_promoted(name) && master_in(name.own, broker, newest.generation) != nullptr) {
     result.is = state::done;
-  } else if (is_promoted) {
+  } else if (is_promoted(name)) {
     promote_learners(is_forced ? name : site_view{}, newest.generation, result);
   } else if (is_forced) {
     promote_learners(name, next_generation(all, name), result);
-    const bool has_all = former != nullptr && best->log_end >= former->role.handover.log_end;
-    result.missing_ms = has_all ? 0 : least_lag(name);
+    result.loss = loss_of(name, *best, former);
   } else if (former != nullptr) {
     await_handover(*former, name, result);
   } else {
-    ask_for_handover(all, name, result);
+    ask_for_handover(all, name, mode, result);
   }
+  return result;
+}
+
+std::vector<broker_move> plan_all(const site_view& sites, move_mode mode) {
+  std::set<broker_name> names;
+  for (const auto* site : {&sites.own, &sites.other})
+    for (const auto& one : *site)
+      names.insert(one.broker);
+  std::vector<broker_move> result;
+  result.reserve(names.size());
+  for (const auto& broker : names)
+    result.push_back(plan_for(broker, sites, mode));
   return result;
 }
 
@@ -133,14 +182,38 @@ site_view seen_from(const std::string& site, const std::vector<site_replica>& al
 }
 
 std::vector<broker_move> plan_move(const site_view& sites, bool is_forced) {
-  std::set<broker_name> names;
-  for (const auto* site : {&sites.own, &sites.other})
-    for (const auto& one : *site)
-      names.insert(one.broker);
-  std::vector<broker_move> result;
-  result.reserve(names.size());
-  for (const auto& broker : names)
-    result.push_back(plan_for(broker, sites, is_forced));
+  return plan_all(sites, is_forced ? move_mode::forced : move_mode::planned);
+}
+
+std::vector<broker_move> plan_patient_move(const site_view& sites) {
+  return plan_all(sites, move_mode::patient);
+}
+
+std::vector<broker_move::order> renewing_orders(const site_view& sites) {
+  std::vector<broker_move::order> result;
+  for (const auto& one : sites.own)
+    if (const auto name = part_for(one.broker, sites);
+        is_running(one) && is_promoted(name) && one.role.is_active
+        && one.role.generation == newest_move_in(name).generation)
+      result.push_back({one.address, {one.role.generation, true}});
+  return result;
+}
+
+move_rollback plan_rollback(const site_view& sites) {
+  const auto generation = newest_move_in(sites).generation + 1;
+  move_rollback result;
+  for (const auto& move : plan_move(sites, false)) {
+    if (move.is == state::done) continue; // it follows the others back by itself
+    const auto name = part_for(move.broker, sites);
+    if (is_promoted(name)) return {};
+    const auto* former = handover_in(name.other, move.broker, 0);
+    if (former == nullptr) continue;
+    if (!is_running(*former)) return {};
+    for (const auto& one : name.own)
+      if (is_running(one)) result.fences.push_back({one.address, {generation, false}});
+    for (const auto& one : name.other)
+      if (is_running(one)) result.returns.push_back({one.address, {generation, true}});
+  }
   return result;
 }
 

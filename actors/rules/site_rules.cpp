@@ -31,6 +31,51 @@ site_step as_learner(std::int64_t generation) {
   return {site_step::kind::adopt, {generation, false}};
 }
 
+/// Of the active replicas of a name, from a generation on.
+wall_time_ms last_choice(const std::vector<site_replica>& site, const broker_name& broker,
+                         std::int64_t generation = 0) {
+  wall_time_ms result = 0;
+  for (const auto& one : site)
+    if (one.broker == broker && one.role.is_active && one.role.generation >= generation)
+      result = std::max(result, chosen_at(one.role));
+  return result;
+}
+
+/// A learner keeps the active site's time, so that its own is later whatever the clocks say.
+wall_time_ms known_choice(const site_replica& self, const site_view& sites) {
+  return std::max(chosen_at(self.role), last_choice(self.role.is_active ? sites.own : sites.other,
+                                                    self.broker, self.role.generation));
+}
+
+/// The other site has no lower generation, but was given up since. The master begins a higher one,
+/// and its slaves wait for that. nullopt: that is not the case.
+std::optional<site_step> step_over_abandoned(const site_replica& self, const site_view& sites) {
+  const auto theirs = last_choice(sites.other, self.broker, self.role.generation);
+  const auto own = known_choice(self, sites);
+  if (!self.role.is_active || theirs == 0 || theirs >= own) return std::nullopt;
+  const auto next =
+    newest_of(sites.other, self.broker, [](const auto&) { return true; })->role.generation + 1;
+  if (last_choice(sites.own, self.broker, next) > 0) return std::nullopt;
+  if (!self.is_master) return site_step{};
+  return site_step{site_step::kind::adopt, with_choice({next, true}, own)};
+}
+
+/// Other broker names have moved, so this one follows them, and loses nothing.
+site_step step_after_other_names(const site_replica& self, site_view sites) {
+  const auto own = known_choice(self, sites);
+  std::erase_if(sites.other, [&](const site_replica& one) {
+    return one.role.is_active && chosen_at(one.role) > 0 && chosen_at(one.role) < own;
+  });
+  const auto newest = newest_move_in(sites);
+  const bool has_learner = std::ranges::any_of(sites.other, [&](const site_replica& one) {
+    return one.broker == self.broker && !one.role.is_active && is_running(one);
+  });
+  if (newest.generation <= self.role.generation || newest.is_to_own_site || !has_learner
+      || is_overruled(self, sites))
+    return {};
+  return {site_step::kind::hand_over, {newest.generation, false}};
+}
+
 /// The newest role that another replica of this name has stored, if it is news.
 site_step step_from_peers(const site_replica& self, const site_view& sites) {
   const auto own = self.role.generation;
@@ -45,7 +90,7 @@ site_step step_from_peers(const site_replica& self, const site_view& sites) {
   if (peer != nullptr && peer->role.generation > std::max(own, of_rival)) {
     const bool hands_over = self.is_master && !peer->role.is_active;
     return {hands_over ? site_step::kind::hand_over : site_step::kind::adopt,
-            {peer->role.generation, peer->role.is_active}};
+            with_choice({peer->role.generation, peer->role.is_active}, chosen_at(peer->role))};
   }
   const bool is_taken_over =
     self.role.handover.epoch > 0 && master_in(sites.other, self.broker, own) != nullptr;
@@ -102,6 +147,29 @@ log_position copied_by(const std::vector<site_replica>& learners, std::int64_t g
   for (const auto& one : learners)
     if (one.epoch >= epoch_floor(generation)) result = std::max(result, one.log_end);
   return result;
+}
+
+wall_time_ms chosen_at(const site_role& role) {
+  return role.handover.epoch == 0 ? role.handover.log_end.value : 0;
+}
+
+site_role with_choice(site_role role, wall_time_ms time) {
+  role.handover.log_end.value = time;
+  return role;
+}
+
+wall_time_ms next_choice(const site_replica& self, const site_view& sites, wall_time_ms now) {
+  auto known = chosen_at(self.role);
+  for (const auto* site : {&sites.own, &sites.other})
+    for (const auto& one : *site)
+      known = std::max(known, chosen_at(one.role));
+  return std::max(now, std::min<wall_time_ms>(known, INT64_MAX - 1) + 1);
+}
+
+bool is_overruled(const site_replica& self, const site_view& sites) {
+  const auto* rival = master_in(sites.other, self.broker);
+  const auto own = known_choice(self, sites);
+  return rival != nullptr && own > 0 && chosen_at(rival->role) > own;
 }
 
 newest_move newest_move_in(const site_view& sites) {
@@ -166,8 +234,11 @@ std::vector<std::int64_t> still_electable(const site_replica& former,
 
 site_step next_step(const site_replica& self, const site_view& sites, bool has_copied) {
   if (self.role.is_active && planted(bug::keep_overruled_site)) return {};
+  if (auto step = step_over_abandoned(self, sites)) return *step;
   if (auto step = step_from_peers(self, sites); step.what != site_step::kind::stay) return step;
-  const auto newest = newest_move_in(sites);
+  if (const auto time = known_choice(self, sites);
+      self.role.handover.epoch == 0 && time > chosen_at(self.role))
+    return {site_step::kind::record, with_choice(self.role, time)};
   if (!self.role.is_active) {
     const auto* former = handover_in(sites.other, self.broker, self.role.generation);
     const bool is_complete = former != nullptr
@@ -182,10 +253,7 @@ site_step next_step(const site_replica& self, const site_view& sites, bool has_c
         return one.broker == self.broker && one.role.generation > self.role.generation;
       }))
     return as_learner(self.role.generation);
-  // Other broker names have moved, so this one follows them, and loses nothing.
-  if (self.is_master && newest.generation > self.role.generation && !newest.is_to_own_site)
-    return {site_step::kind::hand_over, {newest.generation, false}};
-  return {};
+  return self.is_master ? step_after_other_names(self, sites) : site_step{};
 }
 
 } // namespace cafmq

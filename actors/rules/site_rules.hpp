@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "messages/sites.hpp"
@@ -29,11 +30,26 @@ std::int64_t lag_ms_of(const site_replica& learner);
 /// How far one of these learners has the log of `generation`.
 log_position copied_by(const std::vector<site_replica>& learners, std::int64_t generation);
 
+/// Sites that are forced while they are apart cannot count each other's generations, so a role also
+/// says when the active site was chosen; 0: unknown. It lies in a field that a role without a
+/// handover does not use, because the wire message is released.
+wall_time_ms chosen_at(const site_role& role);
+/// Pre: `role` has no handover.
+site_role with_choice(site_role role, wall_time_ms time);
+
+/// In `site_replica::problem`, this text precedes the problems of a learner's store.
+inline constexpr std::string_view store_problem_mark = "its store: ";
+
 /// What is known of both sites, seen from one.
 struct site_view {
   std::vector<site_replica> own;
   std::vector<site_replica> other;
 };
+
+/// The time for a new choice: `now`, unless a known one is not earlier.
+wall_time_ms next_choice(const site_replica& self, const site_view& sites, wall_time_ms now);
+/// Whether the other site serves this broker name, and was chosen after this one.
+bool is_overruled(const site_replica& self, const site_view& sites);
 
 struct newest_move {
   std::int64_t generation = 0;
@@ -64,6 +80,7 @@ struct site_step {
     adopt,     ///< `role` at once
     hand_over, ///< a master stands down, and then adopts `role`
     take_over, ///< a learner has the whole log: it fetches the users, and then adopts `role`
+    record,    ///< `role` differs only in `chosen_at`
   };
   kind what = kind::stay;
   site_role role{};

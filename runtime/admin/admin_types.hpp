@@ -323,7 +323,7 @@ struct site_promotion {
   std::int64_t generation = 0;
   bool was_active = false;
   /// What the other site confirmed in so much time before the command may be missing. 0: nothing
-  /// is; -1: the learners had copied nothing.
+  /// is; -1: the learners had copied nothing; -2: the time is unknown.
   std::int64_t missing_ms = 0;
   std::int32_t replicas_min_before = 1; ///< minInSyncReplicas
   std::int32_t replicas_min = 1;

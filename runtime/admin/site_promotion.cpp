@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 #include <map>
+#include <optional>
 #include <set>
 #include <thread>
 #include <utility>
@@ -18,7 +19,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds move_limit{20};
-/// Even a forced move loses nothing if the other site hands over within this time.
+/// Even a forced move loses nothing if the other site hands over. It waits so long for progress.
 constexpr std::chrono::seconds handover_patience{4};
 constexpr std::chrono::seconds other_site_patience{1};
 constexpr std::chrono::seconds learner_patience{2};
@@ -40,6 +41,18 @@ auto in_parallel(const Items& items, Work work) {
   for (auto& one : started)
     result.push_back(one.get());
   return result;
+}
+
+bool has_state(const std::vector<broker_move>& plan, broker_move::state wanted) {
+  return std::ranges::count(plan, wanted, &broker_move::is) > 0;
+}
+
+void set_loss(site_move_report& to, const move_loss& loss) {
+  to.loss = loss;
+  to.outcome.missing_ms = loss.is == move_loss::extent::none  ? 0
+                          : loss.is == move_loss::extent::all ? -1
+                          : loss.lag_ms < 0                   ? -2
+                                            : std::max<std::int64_t>(1, loss.lag_ms);
 }
 
 class promotion_run {
@@ -76,7 +89,10 @@ public:
 
   void look() {
     auto listing = cluster_.ask<site_listing>(name_server_, get_site{});
-    if (!listing) refuse(listing.error());
+    if (!listing)
+      refuse(code_of(listing.error()),
+             "the name server of site " + site_ + " has failed: " + sentence(listing.error())
+               + ". Repeat the command; if that site is lost, force the other one");
     std::vector listings{std::move(*listing)};
     // In a partition, only the other site knows that it has been promoted.
     if (other_name_server_) {
@@ -93,14 +109,14 @@ public:
     auto plan = plan_move(sites_, is_forced);
     // After a move, the new learners need a moment to find their master.
     for (const auto end = steady_clock::now() + learner_patience;
-         !is_forced && steady_clock::now() < end
-         && std::ranges::count(plan, broker_move::state::blocked, &broker_move::is) > 0;
+         !is_forced && steady_clock::now() < end && has_state(plan, broker_move::state::blocked);
          plan = plan_move(sites_, false)) {
       std::this_thread::sleep_for(poll_interval);
       look();
     }
-    if (is_forced
-        && std::ranges::all_of(plan, [](const broker_move& one) { return one.missing_ms < 0; }))
+    if (is_forced && std::ranges::all_of(plan, [](const broker_move& one) {
+          return one.loss.is == move_loss::extent::all;
+        }))
       refuse(errc::service_not_available, "nothing was changed, because the learners of site "
                                             + site_
                                             + " have copied nothing. To begin an empty cluster "
@@ -115,37 +131,40 @@ public:
                + (is_forced
                     ? ""
                     : ". Repeat the command later; add --force only if the other site is lost"));
-    const auto running = std::ranges::find_if(sites_.own, is_running);
-    const auto status =
-      cluster_.ask_broker<broker_status>(info_of(running->address), get_broker_status{});
-    if (std::ranges::none_of(controllers(cluster_, status.controllers), [](const auto& one) {
-          return one.status && one.status->leader == one.status->id;
-        }))
+    if (!leader_for(*std::ranges::find_if(sites_.own, is_running)))
       refuse(errc::service_not_available, "nothing was changed, because the controllers of site "
                                             + site_ + " have no leader; start a majority of them");
+    if (!is_forced && !is_under_way()) check_active_site();
   }
 
-  std::vector<site_promotion> move(bool is_forced) {
-    const auto began = steady_clock::now();
-    bool forces = false;
+  std::vector<site_move_report> expectation(bool is_forced) {
+    std::vector<site_move_report> result;
+    for (const auto& one : next_plan(is_forced, false)) {
+      auto& report = result.emplace_back();
+      report.outcome.broker = one.broker;
+      report.outcome.was_active = one.is == broker_move::state::done;
+      if (one.is == broker_move::state::blocked) report.outcome.problem = one.awaited;
+      set_loss(report, one.loss);
+    }
+    forced_.clear();
+    return result;
+  }
+
+  std::vector<site_move_report> move(bool is_forced) {
     for (const auto& one : plan_move(sites_, false))
-      results_[one.broker] = {.broker = one.broker,
-                              .was_active = one.is == broker_move::state::done};
-    for (;; std::this_thread::sleep_for(poll_interval), look()) {
-      const auto passed = steady_clock::now() - began;
-      auto plan = plan_move(sites_, false);
-      forces =
-        forces
-        || (is_forced
-            && (passed > handover_patience
-                || std::ranges::count(plan, broker_move::state::blocked, &broker_move::is) > 0));
-      if (forces) plan = plan_move(sites_, true);
+      results_[one.broker].outcome.was_active = one.is == broker_move::state::done;
+    if (is_forced) renew_choice();
+    auto progressed = steady_clock::now();
+    for (std::int64_t copied = 0;; std::this_thread::sleep_for(poll_interval), look()) {
+      if (const auto now = copied_of_handovers(); now > std::exchange(copied, now))
+        progressed = steady_clock::now();
+      const auto passed = steady_clock::now() - progressed;
+      const auto plan = next_plan(is_forced, passed > handover_patience);
       // While the other site elects a master, a planned move is blocked for a moment.
-      if (passed > move_limit || std::ranges::none_of(plan, [&](const broker_move& one) {
-            return one.is == broker_move::state::moving
-                   || (!forces && one.is == broker_move::state::blocked);
-          }))
-        return finish(plan);
+      const bool is_open = has_state(plan, broker_move::state::moving)
+                           || (!is_forced && has_state(plan, broker_move::state::blocked));
+      if (is_open && passed > move_limit && !is_forced) roll_back(plan);
+      if (!is_open || passed > move_limit) return finish(plan);
       give_orders(plan);
     }
   }
@@ -162,6 +181,112 @@ private:
       name_server_ = handle;
     else if (!listing->replicas.empty())
       other_name_server_ = handle;
+  }
+
+  /// The leading controller of this replica's site.
+  std::optional<controller_status> leader_for(const site_replica& replica) const {
+    const auto status =
+      cluster_.ask_broker<broker_status>(info_of(replica.address), get_broker_status{});
+    for (const auto& address : status.controllers)
+      if (const auto one = controllers(cluster_, {address}).front().status;
+          one && one->leader == one->id)
+        return *one;
+    return std::nullopt;
+  }
+
+  /// A handover needs each replica that could be elected in the master's place.
+  void check_active_site() const {
+    const auto stop = [](const std::string& why) {
+      refuse(errc::service_not_available,
+             "nothing was changed, because " + why
+               + ". Repair that, or add --force: it loses nothing if the masters hand over");
+    };
+    const auto master = std::ranges::find_if(
+      sites_.other, [](const site_replica& one) { return one.is_master && is_running(one); });
+    if (master == sites_.other.end()) return;
+    const auto leader = leader_for(*master);
+    if (!leader) return stop("the controllers of site " + master->site + " have no leader");
+    for (const auto& current : leader->reigns) {
+      if (master_in(sites_.other, current.broker) == nullptr) continue;
+      for (const auto id : current.in_sync)
+        if (std::ranges::none_of(sites_.other, [&](const site_replica& one) {
+              return one.broker == current.broker && one.member == id && is_running(one);
+            }))
+          stop("replica " + std::to_string(id) + " of " + current.broker.value + " in site "
+               + master->site + " does not respond, and could still be elected");
+    }
+  }
+
+  /// Only those broker names are forced that cannot be handed over.
+  std::vector<broker_move> next_plan(bool is_forced, bool is_overdue) {
+    if (!is_forced) return plan_move(sites_, false);
+    auto plan = plan_patient_move(sites_);
+    const auto by_force = plan_move(sites_, true);
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+      const auto* former = handover_in(sites_.other, plan[i].broker, 0);
+      if (is_overdue || plan[i].is == broker_move::state::blocked
+          || (former != nullptr && !is_running(*former)))
+        forced_.insert(plan[i].broker);
+      if (forced_.contains(plan[i].broker)) plan[i] = by_force[i];
+    }
+    return plan;
+  }
+
+  /// It grows while learners fetch the rest of a log that has ended.
+  std::int64_t copied_of_handovers() const {
+    std::int64_t sum = 0;
+    for (const auto& one : sites_.own)
+      if (handover_in(sites_.other, one.broker, one.role.generation) != nullptr)
+        sum += one.log_end.value;
+    return sum;
+  }
+
+  std::vector<caf::expected<site_replica>>
+  send_orders(const std::vector<broker_move::order>& orders) const {
+    return in_parallel(orders, [&](const broker_move::order& one) {
+      auto response = ask_at<site_replica, learner_source_handle>(one.address, one.what);
+      for (const auto end = steady_clock::now() + learner_patience;
+           !response && code_of(response.error()) == errc::system_busy && steady_clock::now() < end;
+           response = ask_at<site_replica, learner_source_handle>(one.address, one.what))
+        std::this_thread::sleep_for(poll_interval);
+      return response;
+    });
+  }
+
+  void renew_choice() {
+    const auto orders = renewing_orders(sites_);
+    const auto responses = send_orders(orders);
+    for (std::size_t i = 0; i < orders.size(); ++i)
+      if (!responses[i] || chosen_at(responses[i]->role) == 0)
+        results_[info_of(orders[i].address).name].outcome.problem =
+          "the replica at " + orders[i].address + " has not recorded this decision: "
+          + (responses[i] ? "upgrade it" : sentence(responses[i].error()));
+  }
+
+  /// Throws if the other site has its broker names back.
+  void roll_back(const std::vector<broker_move>& plan) {
+    // A replica that responds with a handover has become the master meanwhile.
+    const auto obey = [&](const std::vector<broker_move::order>& orders) {
+      return std::ranges::all_of(
+        send_orders(orders), [](const auto& one) { return one && one->role.handover.epoch == 0; });
+    };
+    const auto back = plan_rollback(sites_);
+    if (back.returns.empty() || !obey(back.fences) || !obey(back.returns)) return;
+    const auto other = sites_.other.front().site;
+    const auto serves = [&] {
+      return std::ranges::all_of(plan, [&](const broker_move& one) {
+        return master_in(sites_.other, one.broker) != nullptr;
+      });
+    };
+    for (const auto end = steady_clock::now() + move_limit; !serves() && steady_clock::now() < end;
+         look())
+      std::this_thread::sleep_for(poll_interval);
+    const auto stuck = std::ranges::find_if(
+      plan, [](const broker_move& one) { return one.is != broker_move::state::done; });
+    refuse(errc::service_not_available,
+           "the move was taken back, because " + stuck->broker.value
+             + " could not move: " + stuck->awaited + ". Site " + other
+             + (serves() ? " serves again" : " lacks a master so far; see cafmq doctor"));
   }
 
   bool is_under_way() const { return newest_move_in(sites_).is_to_own_site; }
@@ -185,13 +310,12 @@ private:
   void give_orders(const std::vector<broker_move>& plan) {
     std::vector<broker_move::order> orders;
     for (const auto& one : plan) {
-      if (auto& missing = results_[one.broker].missing_ms; missing == 0) missing = one.missing_ms;
+      if (auto& report = results_[one.broker]; report.loss.is == move_loss::extent::none)
+        set_loss(report, one.loss);
       for (const auto& order : one.orders)
         if (!obeyed_.contains({order.address, order.what.generation})) orders.push_back(order);
     }
-    const auto responses = in_parallel(orders, [&](const broker_move::order& one) {
-      return ask_at<site_replica, learner_source_handle>(one.address, one.what);
-    });
+    const auto responses = send_orders(orders);
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (responses[i])
         obeyed_.emplace(orders[i].address, orders[i].what.generation);
@@ -212,13 +336,13 @@ private:
       to.problem = "minInSyncReplicas cannot be set: " + sentence(changed.error());
   }
 
-  std::vector<site_promotion> finish(const std::vector<broker_move>& plan) {
-    std::vector<site_promotion> result;
+  std::vector<site_move_report> finish(const std::vector<broker_move>& plan) {
+    std::vector<site_move_report> result;
     for (const auto& one : plan) {
-      auto& done = result.emplace_back(results_[one.broker]);
+      auto& done = result.emplace_back(results_[one.broker]).outcome;
       done.broker = one.broker;
-      done.problem = one.awaited;
       if (one.is != broker_move::state::done) {
+        done.problem = one.awaited;
         if (refusals_.contains(one.broker)) done.problem += " (" + refusals_[one.broker] + ")";
         continue;
       }
@@ -237,18 +361,30 @@ private:
   site_view sites_;
   std::set<std::pair<std::string, std::int64_t>> obeyed_;
   std::map<broker_name, std::string> refusals_;
-  std::map<broker_name, site_promotion> results_;
+  std::map<broker_name, site_move_report> results_;
+  std::set<broker_name> forced_;
 };
 
 } // namespace
 
-std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
-                                         bool is_forced) {
+std::vector<site_move_report>
+move_to_site(const cluster_questions& cluster, const std::string& site, bool is_forced,
+             const std::function<bool(const std::vector<site_move_report>&)>& may_begin) {
   promotion_run run{cluster, site};
   run.find_name_server();
   run.look();
   run.check(is_forced);
+  if (auto expected = run.expectation(is_forced); !may_begin(expected)) return expected;
+  run.look(); // an operator may have taken long
   return run.move(is_forced);
+}
+
+std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
+                                         bool is_forced) {
+  const auto reports = move_to_site(cluster, site, is_forced, [](const auto&) { return true; });
+  std::vector<site_promotion> result(reports.size());
+  std::ranges::transform(reports, result.begin(), &site_move_report::outcome);
+  return result;
 }
 
 } // namespace cafmq::administration

@@ -53,6 +53,7 @@ void learner_role::follow(const std::string& master) {
     .then(
       [to = known_](follow_news& news) {
         news.complete_at = std::max(news.complete_at, to->news.complete_at);
+        to->has_followed |= news.state == follow_state::following;
         to->news = std::move(news);
       },
       [](const caf::error&) {});

@@ -26,6 +26,8 @@ public:
   void stop(const std::function<void()>& then);
 
   bool follows(const std::string& master) const;
+  /// Whether its log has been compared with a master's, so that all the rest is set aside.
+  bool has_followed() const { return known_->has_followed; }
   /// Fills in the lag and the problem.
   void describe(site_replica& to) const;
   const std::string& master() const { return known_->master; }
@@ -38,6 +40,7 @@ private:
     broker_handle users_source; ///< null: not connected
     std::string users_digest;
     std::string users_problem;
+    bool has_followed = false;
     bool is_fetching_users = false;
     caf::actor_clock::time_point next_users{};
   };

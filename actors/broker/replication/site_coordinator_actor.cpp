@@ -12,6 +12,7 @@
 #include "actors/broker/replication/learner_actor.hpp"
 #include "actors/broker/replication/site_directory_actor.hpp"
 #include "actors/broker/site_messages.hpp"
+#include "actors/rules/store_findings.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -95,6 +96,15 @@ site_view sites_of(const coordinator_state& state) {
   return result;
 }
 
+/// No name server lists a learner as a broker, so no tool asks it.
+void add_store_problems(const store_status& store, std::string& to) {
+  using type = store_finding::type;
+  auto mark = store_problem_mark;
+  for (const auto& [kind, text] : findings_of(store))
+    if (kind == type::damage || kind == type::tier || kind == type::messages_stalled)
+      to.append(to.empty() ? "" : "; ").append(std::exchange(mark, {})).append(text);
+}
+
 void report(pointer self) {
   auto& state = self->state;
   report_site news{own_entry(state)};
@@ -109,10 +119,14 @@ void report(pointer self) {
   if (!state.role.is_active) news.active_name_server = state.directory->ready_name_server();
   auto learners = state.role.is_active ? news.others : std::vector{news.own};
   std::erase_if(learners, [](const site_replica& one) { return one.role.is_active; });
+  auto& counters = *state.parts.duty.counters;
+  // A former master keeps its segments until it knows which of them the new site lacks.
   if (state.config.has_other_site())
-    state.parts.duty.counters->standby_end =
-      state.role.is_active ? copied_by(learners, state.role.generation).value : -1;
-  state.parts.duty.counters->learners.post(std::move(learners));
+    counters.standby_end = state.role.is_active ? copied_by(learners, state.role.generation).value
+                           : state.learner && state.learner->has_followed() ? -1
+                                                                            : 0;
+  counters.learners.post(std::move(learners));
+  if (state.learner) add_store_problems(counters.log.last().store, news.own.problem);
   state.directory->poll(news);
 }
 
@@ -188,6 +202,20 @@ void save_role(pointer self, const site_role& role, const on_done& then) {
       });
 }
 
+site_role chosen_now(const coordinator_state& state, std::int64_t generation) {
+  return with_choice({generation, true},
+                     next_choice(own_entry(state), sites_of(state), state.parts.clock()));
+}
+
+/// The replica goes on in its role.
+void record_choice(pointer self, const site_role& role, const on_done& then) {
+  self->state.is_changing = true;
+  save_role(self, role, [=](const caf::error& why) {
+    self->state.is_changing = false;
+    then(why);
+  });
+}
+
 void end_change(pointer self) {
   self->state.is_changing = false;
   self->state.moving_until = self->clock().now() + move_time;
@@ -244,7 +272,7 @@ void take_over(pointer self, const site_role& role) {
   self->state.learner->fetch_users([=](bool has_users) {
     self->state.is_changing = false;
     self->state.was_handed_over = has_users;
-    if (has_users) adopt(self, role, [](const caf::error&) {});
+    if (has_users) adopt(self, chosen_now(self->state, role.generation), [](const caf::error&) {});
   });
 }
 
@@ -284,11 +312,13 @@ void decide(pointer self) {
     case site_step::kind::adopt: return adopt(self, step.role, ignore);
     case site_step::kind::hand_over: return hand_over_site(self, step.role.generation, ignore);
     case site_step::kind::take_over: return take_over(self, step.role);
+    case site_step::kind::record: record_choice(self, step.role, ignore); break;
     case site_step::kind::stay: break;
   }
   if (state.learner) return follow_master(self, sites);
   if (!state.active) {
-    if (state.directory->has_asked_all() || now >= state.started + start_patience)
+    if ((state.directory->has_asked_all() || now >= state.started + start_patience)
+        && !is_overruled(own, sites))
       begin_active(self);
   } else if (!own.role.is_active
              && (now >= state.keeps_role_until || still_electable(own, sites.own).empty())) {
@@ -308,9 +338,9 @@ void run_round(pointer self) {
 caf::result<site_replica> obey(pointer self, const move_site& order) {
   const auto& state = self->state;
   const auto& role = state.role;
-  if (role.generation == order.generation && role.is_active == order.is_active)
-    return own_entry(state);
-  if (role.generation >= order.generation)
+  const bool is_repeated = role.generation == order.generation && role.is_active == order.is_active;
+  if (is_repeated && !role.is_active) return own_entry(state);
+  if (!is_repeated && role.generation >= order.generation)
     return make_error(errc::invalid_parameter, "this replica is in generation "
                                                  + std::to_string(role.generation) + " already");
   if (state.is_changing) return make_error(errc::system_busy, "this replica is changing its role");
@@ -318,8 +348,12 @@ caf::result<site_replica> obey(pointer self, const move_site& order) {
   const auto respond = [=](const caf::error& why) mutable {
     why ? promise.deliver(why) : promise.deliver(own_entry(self->state));
   };
-  if (order.is_active)
-    adopt(self, {order.generation, true}, respond);
+  if (is_repeated)
+    record_choice(self, chosen_now(state, order.generation), respond);
+  else if (order.is_active)
+    adopt(self, chosen_now(state, order.generation), respond);
+  else if (state.learner && role.handover.epoch == 0)
+    adopt(self, with_choice({order.generation, false}, chosen_at(role)), respond);
   else
     hand_over_site(self, order.generation, respond);
   return promise;

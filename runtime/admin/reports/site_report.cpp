@@ -34,6 +34,13 @@ std::string lag_text(const site_replica& one) {
          + " behind";
 }
 
+/// The problem of a learner's replication, and those of its store.
+std::pair<std::string, std::string> split_problem(const std::string& text) {
+  const auto mark = text.find(store_problem_mark);
+  if (mark == std::string::npos) return {text, {}};
+  return {text.substr(0, mark < 2 ? 0 : mark - 2), text.substr(mark + store_problem_mark.size())};
+}
+
 std::set<std::string> sites_in(const std::vector<site_replica>& replicas) {
   std::set<std::string> result;
   for (const auto& one : replicas)
@@ -87,15 +94,16 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
   std::vector<symptom> result;
   for (const auto& one : replicas) {
     const auto lag = lag_ms_of(one);
+    const auto problem = split_problem(one.problem).first;
     if (one.role.is_active
-        || (is_running(one) && one.problem.empty() && lag <= learner_lag_max_ms && lag >= 0))
+        || (is_running(one) && problem.empty() && lag <= learner_lag_max_ms && lag >= 0))
       continue;
     result.push_back(
       {weight::risk,
        learner_text(one) + " " + lag_text(one)
-         + (!is_running(one)      ? ", and has been silent for " + duration_text(one.silent_ms)
-            : one.problem.empty() ? ""
-                                  : ": " + one.problem),
+         + (!is_running(one)  ? ", and has been silent for " + duration_text(one.silent_ms)
+            : problem.empty() ? ""
+                              : ": " + problem),
        "Check its log, its disk and the link to its master. If it will not come back: cafmq "
        "cluster forget "
          + one.broker.value,
@@ -107,6 +115,13 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
 
 std::vector<symptom> examine_sites(const std::vector<site_replica>& replicas) {
   auto result = examine_learners(replicas);
+  for (const auto& one : replicas)
+    if (const auto of_store = split_problem(one.problem).second; !of_store.empty())
+      result.push_back({weight::trouble,
+                        learner_text(one) + ": " + of_store,
+                        {},
+                        {},
+                        health_state::store_problem});
   const auto names = sites_in(replicas);
   if (names.empty()) return result;
   if (names.size() > 2)

@@ -31,13 +31,54 @@ TEST_CASE("site_move: a forced move promotes the running learners, and can be re
   sites.own[2].silent_ms = site_silence_ms;
   const auto plan = plan_move(sites, true).at(0);
   CHECK(plan.orders.size() == 2);
-  CHECK(plan.missing_ms == 8'000);
+  CHECK(plan.loss.lag_ms == 8'000);
   sites.own[0].role = {1, true};
   const auto again = plan_move(sites, true).at(0);
   REQUIRE(again.orders.size() == 1);
   CHECK(again.orders[0].what.generation == 1);
   sites.own[1] = master("west", 2, 1);
   CHECK(plan_move(sites, true).at(0).is == state::done);
+}
+
+TEST_CASE("site_move: a loss follows from log positions, and none is claimed without a handover") {
+  using extent = move_loss::extent;
+  site_view sites{{learner("west", 1)}, {master("east", 1)}};
+  const auto loss = [&] { return plan_move(sites, true).at(0).loss; };
+  auto &own = sites.own[0], &other = sites.other[0];
+  own.lag_ms = 0;
+  CHECK(loss().is == extent::at_least);
+  other.log_end = log_position{1'300};
+  CHECK(loss().bytes == 300);
+  other.role = {1, false, {other.epoch, other.log_end}};
+  CHECK(loss().is == extent::exact);
+  own.log_end = other.log_end;
+  CHECK(loss().is == extent::none);
+  --own.epoch; // its log was never compared with that one
+  CHECK(loss().is == extent::at_least);
+  own.log_end = {};
+  CHECK(loss().is == extent::all);
+  own = master("west", 1);
+  other = master("east", 1, 1);
+  CHECK(loss().is == extent::diverged);
+}
+
+TEST_CASE("site_move: before it forces, it waits for a lagging learner that still copies") {
+  site_view sites{{learner("west", 1)}, {master("east", 1)}};
+  sites.own[0].lag_ms = 60'000;
+  CHECK(plan_patient_move(sites).at(0).orders.at(0).address == "east:1");
+  sites.own[0].problem = "the other site cannot be reached";
+  CHECK(plan_patient_move(sites).at(0).is == state::blocked);
+}
+
+TEST_CASE("site_move: a handover is taken back only while its master runs and nobody took over") {
+  site_view sites{{learner("west", 1)}, {learner("east", 1, 1)}};
+  sites.other[0].role.handover = {7, {2'000}};
+  const auto back = plan_rollback(sites);
+  CHECK(back.fences.at(0).address == "west:1");
+  CHECK(back.returns.at(0).what.generation == 2);
+  SUBCASE("stopped") { sites.other[0].silent_ms = site_silence_ms; }
+  SUBCASE("taken over") { sites.own[0].role = {1, true}; }
+  CHECK(plan_rollback(sites).returns.empty());
 }
 
 TEST_CASE("site_move: minInSyncReplicas fits the running replicas, and returns to the files'") {
