@@ -367,7 +367,6 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
   self->state.routes = route_table{config};
   self->state.logs = known_logs{config.broker_not_active_timeout + config.missing_broker_timeout};
-  self->state.sites = site_table{config.missing_broker_timeout};
   self->state.kv = std::move(storage);
   self->state.follows_order_config = config.order_message_enable;
   self->state.subscriptions = route_subscriptions{config};
@@ -379,8 +378,8 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
 
 inbox::behavior_type name_server_actor(pointer self, const name_server_config& config,
                                        kv_storage storage, const connector_handle& connector,
-                                       std::shared_ptr<site_forwarding> forwarding) {
-  self->state.forwarding = std::move(forwarding);
+                                       name_server_site site) {
+  begin_site(self, config, std::move(site));
   begin(self, config, std::move(storage), connector);
   return {
     [=](await_registrations done) -> caf::result<await_registrations> {
@@ -463,10 +462,10 @@ namespace cafmq {
 
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
                                      kv_storage storage, connector_handle connector,
-                                     std::shared_ptr<site_forwarding> forwarding) {
-  return caf::actor_cast<name_server_handle>(
-    system.spawn(name_server::name_server_actor, std::move(config), std::move(storage),
-                 std::move(connector), std::move(forwarding)));
+                                     name_server_site site) {
+  return caf::actor_cast<name_server_handle>(system.spawn(name_server::name_server_actor,
+                                                          std::move(config), std::move(storage),
+                                                          std::move(connector), std::move(site)));
 }
 
 } // namespace cafmq

@@ -10,6 +10,7 @@
 
 #include "actors/name_server/known_logs.hpp"
 #include "actors/name_server/kv_writer_actor.hpp"
+#include "actors/name_server/name_server_actor.hpp"
 #include "actors/name_server/reach_table.hpp"
 #include "actors/name_server/route_subscriptions.hpp"
 #include "actors/name_server/route_table.hpp"
@@ -67,6 +68,16 @@ struct readiness_state {
   std::string obstacle;               ///< as the watchers know it
 };
 
+struct standby_state {
+  name_server_site parts;
+  standby_record saved;
+  kv_writer_handle writer;   ///< null until the first change
+  site_registry_handle link; ///< to the other site; null: not connected
+  std::string address;       ///< of `link`
+  std::size_t dials = 0;
+  bool is_probing = false;
+};
+
 /// Who sent what the machines keep: registrants and subscribers, all monitored.
 struct name_server_state {
   static inline const char* name = "name_server";
@@ -86,10 +97,16 @@ struct name_server_state {
   std::vector<caf::typed_response_promise<await_registrations>> awaiting_registrations;
   readiness_state readiness;
   site_table sites;
-  std::shared_ptr<site_forwarding> forwarding; ///< may be null
+  standby_state standby;
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;
+
+// standby_actor.cpp
+void begin_site(pointer self, const name_server_config& config, name_server_site parts);
+/// Saves the site's role, and looks for the active site if no learner does.
+void review_site(pointer self);
+void update_forwarding(pointer self);
 
 /// Probes the replicas, reports to the other name servers, and schedules the next round.
 void run_round(pointer self);

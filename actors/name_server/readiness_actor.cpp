@@ -27,15 +27,6 @@ name_server_status status_of(pointer self) {
   return result;
 }
 
-void update_forwarding(pointer self) {
-  const auto& state = self->state;
-  if (!state.forwarding) return;
-  if (const auto now = self->clock().now(); state.sites.obstacle(now).empty())
-    state.forwarding->turn_off();
-  else
-    state.forwarding->turn_on(state.sites.active_name_server(now));
-}
-
 void announce(pointer self) {
   update_forwarding(self);
   auto& readiness = self->state.readiness;
@@ -127,6 +118,7 @@ void run_round(pointer self) {
   auto& readiness = state.readiness;
   std::erase_if(readiness.clients, [&](const auto& one) { return !state.tickets.contains(one); });
   readiness.reach.begin_round(registered_in(state));
+  review_site(self);
   announce(self);
   for (const auto& [member, registrant] : state.registrants)
     if (const auto replica = caf::actor_cast<replica_probe_handle>(registrant);

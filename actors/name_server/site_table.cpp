@@ -10,6 +10,7 @@ namespace cafmq {
 namespace {
 
 constexpr std::size_t entries_max = 10'000;
+constexpr std::size_t other_name_servers_max = 9;
 
 } // namespace
 
@@ -25,7 +26,13 @@ bool site_table::hear(report_site report, time_point now) {
   const auto* before = known == entries_.end() ? nullptr : &known->second.report;
   const bool is_news = before == nullptr || before->own.role != own.role
                        || before->own.is_master != own.is_master
-                       || before->active_name_server != report.active_name_server;
+                       || before->active_name_server.empty() != report.active_name_server.empty();
+  if (auto& others = record_.name_servers;
+      !report.active_name_server.empty()
+      && std::ranges::count(others, report.active_name_server) == 0) {
+    if (others.size() >= other_name_servers_max) others.erase(others.begin());
+    others.push_back(report.active_name_server);
+  }
   entries_.insert_or_assign(key, entry{std::move(report), now});
   return is_news;
 }
@@ -79,9 +86,9 @@ site_listing site_table::listing(const broker_name& broker, time_point now) cons
 std::string site_table::obstacle(time_point now) const {
   auto replicas = own_site(now);
   std::erase_if(replicas, [](const site_replica& one) { return one.site.empty(); });
-  if (replicas.empty()) return {};
+  if (replicas.empty()) return record_.site.empty() ? "" : standby_obstacle(record_.site);
   const auto& site = replicas.front().site;
-  if (is_standby(replicas)) return "site " + site + " is the standby";
+  if (is_standby(replicas)) return standby_obstacle(site);
   const bool lacks_master = std::ranges::any_of(replicas, [&](const site_replica& one) {
     return is_running(one) && master_in(replicas, one.broker) == nullptr;
   });
@@ -90,7 +97,42 @@ std::string site_table::obstacle(time_point now) const {
   return {};
 }
 
+const standby_record& site_table::review(bool has_brokers, time_point now) {
+  auto replicas = own_site(now);
+  std::erase_if(replicas, [](const site_replica& one) { return one.site.empty(); });
+  if (is_standby(replicas))
+    record_.site = replicas.front().site;
+  else if (has_brokers || !replicas.empty())
+    record_ = {};
+  if (record_.site.empty() || !active_name_server(now).empty())
+    stranded_since_.reset();
+  else if (!stranded_since_)
+    stranded_since_ = now;
+  return record_;
+}
+
+bool site_table::needs_probe(time_point now) const {
+  return !record_.site.empty() && !record_.name_servers.empty() && told_name_server(now).empty();
+}
+
+bool site_table::take_probe(const std::string& address, const site_listing& listing,
+                            time_point now) {
+  const auto serves = [](const site_replica& one) { return one.is_master && is_running(one); };
+  probed_ = listing.is_ready && std::ranges::any_of(listing.replicas, serves) ? address : "";
+  probed_at_ = now;
+  return !probed_.empty();
+}
+
+bool site_table::forwards(time_point now) const {
+  return !obstacle(now).empty() && (!stranded_since_ || now < *stranded_since_ + holding_time);
+}
+
 std::string site_table::active_name_server(time_point now) const {
+  if (auto told = told_name_server(now); !told.empty()) return told;
+  return now - probed_at_ < std::chrono::milliseconds{site_silence_ms} ? probed_ : "";
+}
+
+std::string site_table::told_name_server(time_point now) const {
   const entry* freshest = nullptr;
   for (const auto& [key, one] : entries_)
     if (!one.report.active_name_server.empty() && is_running(aged(one.report.own, now - one.heard))

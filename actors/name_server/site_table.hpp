@@ -10,6 +10,14 @@
 
 namespace cafmq {
 
+/// What a name server knows of its site without a running replica. It is kept across restarts.
+struct standby_record {
+  std::string site{};                      ///< empty: it is not the standby
+  std::vector<std::string> name_servers{}; ///< of the other site
+
+  bool operator==(const standby_record&) const = default;
+};
+
 /// What learners, and the replicas of a cluster with two sites, have reported to a name server.
 class site_table {
 public:
@@ -17,9 +25,22 @@ public:
   /// How long a promoted site waits for all its masters. A client keeps a partial route for 30 s.
   static constexpr std::chrono::seconds promotion_wait{5};
 
-  explicit site_table(std::chrono::milliseconds kept_for = {}) : kept_for_(kept_for) {}
+  /// How long clients are held while no active site is known, as during a move.
+  static constexpr std::chrono::seconds holding_time{5};
 
-  /// True: the replica's role has changed, or the site that it knows to be active.
+  explicit site_table(std::chrono::milliseconds kept_for = {}, standby_record saved = {})
+      : kept_for_(kept_for), record_(std::move(saved)) {}
+
+  /// Call it regularly. A broker that registers without a site shows that there is only one now.
+  const standby_record& review(bool has_brokers, time_point now);
+  /// Whether the name server must look for the active site itself, because no learner tells it.
+  bool needs_probe(time_point now) const;
+  /// True: that name server of the other site serves clients.
+  bool take_probe(const std::string& address, const site_listing& listing, time_point now);
+  /// Whether clients are passed on or held. Otherwise they are served, or turned away at once.
+  bool forwards(time_point now) const;
+
+  /// True: the replica's role has changed, or whether it knows an active site.
   bool hear(report_site report, time_point now);
   void expire(time_point now);
   /// An operator has removed this replica. False: it is running, or unknown.
@@ -40,7 +61,13 @@ private:
 
   std::vector<site_replica> own_site(time_point now) const;
 
+  std::string told_name_server(time_point now) const;
+
   std::chrono::milliseconds kept_for_;
+  standby_record record_;
+  std::string probed_; // the last one that was ready
+  time_point probed_at_{};
+  std::optional<time_point> stranded_since_; // a standby that knows no active site
   std::map<std::tuple<broker_name, std::int64_t>, entry> entries_;
   std::int64_t generation_ = 0;           // the newest that a replica of this site has reported
   std::optional<time_point> promoted_at_; // when the first learner became active in it

@@ -61,6 +61,12 @@ newest_move newest_move_in(const site_view& sites);
 /// Whether these replicas of one site say that it is the standby. False without two sites.
 bool is_standby(const std::vector<site_replica>& site);
 
+/// Why the name servers of a standby are not ready. They say so also while no replica runs.
+inline constexpr std::string_view standby_obstacle_end = " is the standby";
+inline std::string standby_obstacle(const std::string& site) {
+  return "site " + site + std::string{standby_obstacle_end};
+}
+
 /// The running master of this name that a learner of `generation` follows; null: there is none.
 const site_replica* master_in(const std::vector<site_replica>& site, const broker_name& broker,
                               std::int64_t generation = 0);

@@ -156,12 +156,14 @@ public:
       proxy_clients_ = {};
       ended_ = end_actor(*system_, name_server_, "name server", deadline) && ended_;
     }
+    ended_ = end_actor(*system_, site_connector_, "site connector", deadline) && ended_;
     ended_ = end_actor(*system_, connector_, "connector", deadline) && ended_;
     if (port_.link.verifier) port_.link.verifier->stop();
     // A handle that outlives the actor system can keep its end waiting for ever.
     system_->registry().erase(caf::atom("Middleman"));
     name_server_ = nullptr;
     connector_ = nullptr;
+    site_connector_ = nullptr;
     drain_clock(*system_);
     if (!ended_) system_->await_actors_before_shutdown(false);
     return ended_;
@@ -204,9 +206,10 @@ public:
 
 private:
   void start_name_server() {
-    name_server_ =
-      spawn_name_server(*system_, *config_.name_server,
-                        value_or_fail(open_kv_file(kv_path_of(config_))), connector_, forwarding_);
+    site_connector_ = spawn_site_connector(*system_, port_.other_site);
+    name_server_ = spawn_name_server(
+      *system_, *config_.name_server, value_or_fail(open_kv_file(kv_path_of(config_))), connector_,
+      {forwarding_, site_connector_, value_or_fail(open_kv_file(site_path_of(config_)))});
     const auto follower_sessions =
       [&system = *system_, name_server = caf::actor_cast<site_registry_handle>(name_server_)](
         const gateway::client_connection& client, const gateway::client_place&) {
@@ -340,7 +343,7 @@ private:
   owned_actor_system system_;
   std::shared_ptr<failure_report> report_;
   port_terms port_;
-  connector_handle connector_;
+  connector_handle connector_, site_connector_;
   name_server_handle name_server_;
   std::uint16_t name_server_port_ = 0;
   std::shared_ptr<site_forwarding> forwarding_ = std::make_shared<site_forwarding>();

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "messages/errors.hpp"
 #include "runtime/storage/metadata_directory.hpp"
 
 namespace cafmq {
@@ -12,6 +13,12 @@ std::string kv_path_of(const node_config& config) {
     return config.name_server->kv_config_path;
   if (!config.broker || config.broker->store.store_path_root_dir.empty()) return {};
   return config.broker->store.store_path_root_dir + "/config/kvConfig.json";
+}
+
+std::string site_path_of(const node_config& config) {
+  if (const auto beside = kv_path_of(config); !beside.empty()) return beside + ".site";
+  if (!config.controller || config.controller->controller_store_path.empty()) return {};
+  return config.controller->controller_store_path + "/nameServer.site";
 }
 
 caf::expected<kv_storage> open_kv_file(const std::string& path) {

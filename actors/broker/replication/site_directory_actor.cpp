@@ -117,10 +117,12 @@ std::string site_directory::registered_master() const {
 }
 
 std::string site_directory::ready_name_server() const {
+  std::vector<const server*> ready;
   for (const auto& one : servers_)
     if (!one.is_own && responds(one) && one.listing->is_ready && !one.listing->master.empty())
-      return one.address;
-  return {};
+      ready.push_back(&one);
+  const auto turn = self_->clock().now().time_since_epoch() / std::chrono::seconds{1};
+  return ready.empty() ? "" : ready[static_cast<std::size_t>(turn) % ready.size()]->address;
 }
 
 bool site_directory::has_asked_all() const {

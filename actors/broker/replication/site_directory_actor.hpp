@@ -33,7 +33,8 @@ public:
   site_view view() const;
   /// The registered master of the other site, or of the own one if there is no other.
   std::string registered_master() const;
-  /// One of the other site that is ready; empty: there is none.
+  /// One of the other site that is ready; empty: there is none. They take turns, so that the own
+  /// name servers learn of them all.
   std::string ready_name_server() const;
   /// A name server of each site has responded, or all of that site have failed.
   bool has_asked_all() const;

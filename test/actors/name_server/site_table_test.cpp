@@ -38,4 +38,29 @@ TEST_CASE("site_table: a learner without a site stops no client, and is forgotte
   CHECK(table.listing({}, start + 2h).replicas.empty());
 }
 
+TEST_CASE("site_table: a standby without learners finds the active site, also after a restart") {
+  site_table first{1h};
+  first.hear({learner("west", 1), {}, "east:1"}, start);
+  first.hear({learner("west", 1), {}, "east:2"}, start);
+  const auto saved = first.review(false, start);
+  CHECK(saved == standby_record{"west", {"east:1", "east:2"}});
+  CHECK(!first.needs_probe(start));
+  CHECK(first.needs_probe(start + 1min));
+
+  site_table table{1h, saved};
+  table.review(false, start);
+  CHECK(table.obstacle(start) == "site west is the standby");
+  CHECK(table.forwards(start));
+  CHECK(!table.forwards(start + site_table::holding_time));
+  CHECK(!table.take_probe("east:1", {}, start + 1min));
+  CHECK(table.take_probe("east:2", {{master("east", 1)}}, start + 1min));
+  table.review(false, start + 1min);
+  CHECK(table.forwards(start + 1min));
+  CHECK(table.active_name_server(start + 1min) == "east:2");
+  SUBCASE("it was promoted meanwhile") { table.hear({master("west", 1, 1)}, start + 1min); }
+  SUBCASE("the cluster has one site now") { table.review(true, start + 1min); }
+  CHECK(table.review(false, start + 1min) == standby_record{});
+  CHECK(table.obstacle(start + 1min).empty());
+}
+
 } // namespace site_table_test
