@@ -203,7 +203,7 @@ result<std::vector<unread_messages>> admin::unread(const unread_query& query) {
   return result_of([&] { return administration::find_unread(*cluster_, query); });
 }
 result<std::vector<unreachable_broker>> admin::absent_masters(const broker_choice& where) {
-  return result_of([&] { return absent_masters_in(cluster_->info(), where); });
+  return result_of([&] { return administration::absent_masters(*cluster_, where); });
 }
 result<changed_topic> admin::delete_topic(const topic_name& topic, const broker_choice& where) {
   return result_of([&] { return administration::delete_topic(*cluster_, topic, where); });

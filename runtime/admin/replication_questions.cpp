@@ -242,6 +242,32 @@ caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
                                       list_replicas{});
 }
 
+std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
+                                               const broker_choice& where) {
+  const auto known = cluster.info();
+  auto result = absent_masters_in(known, where);
+  const auto brokers = brokers_of(known);
+  const auto master = std::ranges::find_if(brokers, [&](const broker_info& one) {
+    return one.id == 0 && is_chosen(where, one.cluster, one.name);
+  });
+  if (!where.broker.empty() || master == brokers.end()) return result;
+  const auto status = cluster.try_broker<broker_status>(*master, get_broker_status{});
+  if (!status) return result;
+  for (const auto& address : status->controllers) {
+    const auto listing = replicas_at(cluster, address);
+    if (!listing) continue;
+    for (const auto& [last, replicas] : listing->brokers)
+      if (last.epoch > 0 && std::ranges::none_of(replicas, &known_replica::is_running)
+          && std::ranges::count(brokers, last.broker, &broker_info::name) == 0
+          && std::ranges::count(known.missing, last.broker, &missing_broker::broker) == 0)
+        result.push_back({last.broker, "broker " + last.broker.value
+                                         + " is stopped (if for good: cafmq cluster forget "
+                                         + last.broker.value + ")"});
+    break;
+  }
+  return result;
+}
+
 std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
                                                  const broker_name& name) {
   const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;

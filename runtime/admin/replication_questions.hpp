@@ -19,6 +19,11 @@ done send_again(const cluster_questions& cluster, send_batch message, const brok
 caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
                                            const std::string& leader);
 
+/// As `admin` declares it. Name servers forget a broker name that has stopped cleanly, and its
+/// controllers do not.
+std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
+                                               const broker_choice& where);
+
 /// As `admin::change_controllers`.
 controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& added,
