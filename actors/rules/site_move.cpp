@@ -211,8 +211,7 @@ move_rollback plan_rollback(const site_view& sites) {
     if (!is_running(*former)) return {};
     for (const auto& one : name.own)
       if (is_running(one)) result.fences.push_back({one.address, {generation, false}});
-    for (const auto& one : name.other)
-      if (is_running(one)) result.returns.push_back({one.address, {generation, true}});
+    result.returns.push_back({former->address, {generation, true}}); // its slaves follow it
   }
   return result;
 }

@@ -63,7 +63,7 @@ std::vector<broker_move::order> renewing_orders(const site_view& sites);
 /// Takes back the handovers that no learner has completed.
 struct move_rollback {
   std::vector<broker_move::order> fences;  ///< first: the learners give the handovers up
-  std::vector<broker_move::order> returns; ///< then: the other site goes on with its logs
+  std::vector<broker_move::order> returns; ///< then: the former masters go on
 };
 /// Both are empty if that could lose something, or cannot work.
 move_rollback plan_rollback(const site_view& sites);

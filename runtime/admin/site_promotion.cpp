@@ -265,13 +265,12 @@ private:
 
   /// Throws if the other site has its broker names back.
   void roll_back(const std::vector<broker_move>& plan) {
-    // A replica that responds with a handover has become the master meanwhile.
-    const auto obey = [&](const std::vector<broker_move::order>& orders) {
-      return std::ranges::all_of(
-        send_orders(orders), [](const auto& one) { return one && one->role.handover.epoch == 0; });
-    };
     const auto back = plan_rollback(sites_);
-    if (back.returns.empty() || !obey(back.fences) || !obey(back.returns)) return;
+    // A learner that responds with a handover has become the master meanwhile.
+    const auto obeys = [](const auto& one) { return one && one->role.handover.epoch == 0; };
+    if (back.returns.empty() || !std::ranges::all_of(send_orders(back.fences), obeys)
+        || !std::ranges::all_of(send_orders(back.returns), obeys))
+      return;
     const auto other = sites_.other.front().site;
     const auto serves = [&] {
       return std::ranges::all_of(plan, [&](const broker_move& one) {
