@@ -74,8 +74,8 @@ void add_cluster_tls_fields(std::vector<config_field>& table) {
   f.text("clusterTlsOperatorNames", &config::operator_names,
          "The same for operators. Certificates with neither kind of name are refused.");
   f.text("clusterTlsLearnerNames", &config::learner_names,
-         "The same for the nodes of the other site. They may copy the log and the users, and "
-         "change nothing.");
+         "The same for the nodes of the other site. They may copy the log and the users with their "
+         "passwords, so protect their keys like this site's.");
   f.text("clusterTlsServerName", &config::server_name,
          "The name that the certificates of dialed nodes must have, where addresses change; empty: "
          "the host that is dialed.");

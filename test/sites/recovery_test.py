@@ -1,0 +1,149 @@
+"""Moves that go wrong, and what follows them, with two small sites on loopback."""
+
+import time
+
+import pytest
+from harness.cluster import SMALL_STORE, Cluster
+from harness.ports import LOOPBACK, free_port
+from harness.sites import other
+from harness.waiting import wait_for
+
+
+class SmallSites(Cluster):
+    """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
+
+    def boot(self, replicas=1):
+        ports = {site: free_port() for site in ("east", "west")}
+        self.servers = {site: f"{LOOPBACK}:{port}" for site, port in ports.items()}
+        self.address = ";".join(self.servers.values())
+        for site, count in (("east", replicas), ("west", 1)):
+            controller = free_port()
+            self.start(f"{site}-0", {"namesrv": {"listenPort": ports[site], "bindAddress": LOOPBACK}, "controller": {
+                "listenPort": controller, "bindAddress": LOOPBACK, "controllerStorePath": f"{site}-0"}})
+            for number in range(1, count + 1):
+                self.start(f"{site}-{number}", {
+                    "store": SMALL_STORE | {"storePathRootDir": f"{site}-{number}", "cleanResourceInterval": 500},
+                    "broker": {"brokerId": number, "brokerRole": "SYNC_MASTER", "minInSyncReplicas": min(2, count),
+                               "listenPort": free_port(), "bindAddress": LOOPBACK, "brokerIP1": LOOPBACK, "autoCreateTopicEnable": False,
+                               "namesrvAddr": self.servers[site], "controllerAddr": f"{LOOPBACK}:{controller}", "siteName": site,
+                               "asyncLearner": site == "west", "otherSiteNamesrvAddr": self.servers[other(site)]}})
+        self.await_master(replicas)
+        self.await_copy("west")
+        self.cafmq("topic create orders --queues 2")
+        self.cafmq("produce orders", text="copied")
+        self.await_copy("west")
+
+    def each(self, site, action):
+        for name, node in self.nodes.items():
+            if name.startswith(site):
+                getattr(node, action)()
+
+    def await_copy(self, site):
+        """Its learner has all that was stored before the call."""
+        begin = time.monotonic()
+
+        def is_current():
+            passed = (time.monotonic() - begin) * 1_000
+            return any(one.get("site") == site and one["lagBytes"] == 0 and 0 <= one["lagMs"] < passed - one["silentMs"]
+                       for one in self.show())
+        wait_for(is_current, f"{site} has a copy", interval=0.3)
+
+    def force(self, site):
+        wait_for(lambda: self.run(f"site promote {site} --force --dry-run", code=None).returncode == 0, f"{site} runs", interval=0.3)
+        return self.ask(f"site promote {site} --force")[0]
+
+    def stored(self, topic):
+        return sorted(self.cafmq(f"consume {topic} --group audit{time.monotonic_ns()} --from first --idle-exit 2").split())
+
+    def reports_set_aside(self):
+        return "set aside" in self.cafmq("doctor", code=None)
+
+
+@pytest.fixture
+def sites():
+    with SmallSites() as result:
+        yield result
+
+
+def test_resend_restores_each_kind_and_goes_on_after_a_refusal(sites):
+    sites.boot()
+    for line in ("payments --type transaction", "reminders --type delay", "closed", "unwanted"):
+        sites.cafmq(f"topic create {line}")
+    half = sites.ask("produce payments --transaction unknown", text="decided")[0]["msgId"]
+    timer = sites.ask("produce reminders --delay 1h", text="recalled")[0]["msgId"]
+    sites.await_copy("west")
+    sites.each("west", "stop")
+    for line in ("topic create fresh --queues 3", "group set billing --retries 3", "topic delete unwanted --yes",
+                 "topic update orders --queues 5", f"transaction resolve {half} commit", f"message recall {timer}"):
+        sites.cafmq(line)
+    for line in ("closed", "fresh", "payments --transaction commit", "reminders --delay 1s", "reminders --delay 2h"):
+        sites.cafmq(f"produce {line}", text="late")
+    wait_for(lambda: sites.stored("reminders"), "the first timer is delivered")
+    sites.each("east", "kill")
+    sites.each("west", "start")
+    assert sites.force("west")["loss"] == "atLeast"
+    sites.cafmq("topic update closed --perm r")
+    sites.each("east", "start")
+    wait_for(sites.reports_set_aside, "doctor reports the crashed store", interval=0.5)
+
+    first = sites.ask("store truncated east-1 --resend", code=1)[0]
+    assert first == {"sent": 5, "recalled": 1, "refused": 1, "restored": ["topic fresh", "topic orders", "group billing"],
+                     "notRepeated": ["the deletion of topic unwanted"]}
+    assert sites.reports_set_aside()
+    sites.cafmq("topic update closed --perm rw")
+    assert sites.ask("store truncated east-1 --resend")[0]["restored"] == []
+    wait_for(lambda: not sites.reports_set_aside(), "the report ends", interval=0.5)
+    assert [sites.stored(one) for one in ("closed", "fresh", "reminders", "payments")] == [["late"]] * 3 + [["decided", "late"]]
+    assert [one["body"] for one in sites.ask("message scheduled reminders")] == ["late"]
+    assert half not in sites.cafmq("transaction list", code=None)
+
+
+def test_degraded_site_is_left_only_by_force_and_loses_nothing(sites):
+    sites.boot(replicas=3)
+    assert "nothing is lost" in sites.cafmq("site promote west --dry-run")
+    master = sites.await_master(3)
+    for number in {1, 2, 3} - {master}:
+        sites.nodes[f"east-{number}"].kill()
+    wait_for(lambda: sites.run("site promote west --dry-run", code=None).returncode == 1, "the slaves are missed", interval=0.5)
+    assert "could still be elected" in sites.run("site promote west", code=1).stderr
+    assert sites.stored("orders") == ["copied"]
+    assert sites.force("west")["loss"] == "none"
+    assert sites.stored("orders") == ["copied"]
+
+
+def test_stuck_handover_is_taken_back(sites):
+    sites.boot(replicas=3)
+    slave = sites.nodes[f"east-{sites.await_master(3) % 3 + 1}"]
+    identity = slave.store / "config"
+    identity.rename(slave.store / "away")
+    identity.touch()  # the slave runs, but cannot save its new role
+    assert "Site east serves again" in sites.run("site promote west", code=1).stderr
+    sites.await_copy("west")
+    sites.cafmq("produce orders", text="later")
+    assert sites.stored("orders") == ["copied", "later"]
+
+
+def test_site_that_was_forced_last_stands(sites):
+    sites.boot(replicas=3)
+    for site in ("west", "east"):
+        sites.each(other(site), "kill")
+        if site == "east":
+            sites.each(site, "start")
+            sites.await_master(3)
+        sites.force(site)
+        sites.cafmq("produce orders", text=site)
+    sites.each("west", "start")
+    sites.await_copy("west")
+    assert sites.stored("orders") == ["copied", "east"]
+    sites.cafmq("store truncated west-1 --resend")
+    sites.cafmq("site promote west")
+    assert sites.stored("orders") == ["copied", "east", "west"]
+
+
+def test_restarted_name_server_passes_clients_on_without_learners(sites):
+    sites.boot()
+    sites.each("west", "stop")
+    sites.nodes["west-0"].start()
+    sites.cafmq("produce orders --set protocol=ROCKETMQ -n", sites.servers["west"], text="passed")
+    assert sites.stored("orders") == ["copied", "passed"]
+    assert "cannot serve" not in sites.cafmq("doctor", code=None)
