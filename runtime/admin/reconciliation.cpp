@@ -4,7 +4,9 @@
 #include <set>
 #include <tuple>
 
+#include "actors/rules/definition_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/same_write.hpp"
 #include "config/cluster_changes.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/metadata_json.hpp"
@@ -58,6 +60,8 @@ public:
     auto link = cluster.ask<broker_link>(cluster.core().routes(), connect_broker{master_.address});
     if (!link) refuse(master_, link.error());
     link_ = std::move(*link);
+    const auto shown = cluster.try_broker<broker_settings>(master_, get_settings{});
+    has_tier_ = shown && !setting_in(*shown, "store.tieredStoreFilePath").value_or("").empty();
   }
 
   reconciliation run(store_directory& store) {
@@ -228,7 +232,30 @@ private:
     batches_.push_back(std::move(batch));
   }
 
+  /// The master recognizes a repeated send only on its disk, and a key query also reads the tier.
+  /// If that fails, a duplicate is better than a loss.
+  void drop_stored() {
+    auto batches = std::exchange(batches_, {});
+    std::vector<query_messages> queries(batches.size());
+    std::ranges::transform(batches, queries.begin(), [](const send_batch& one) {
+      const auto properties = check_record(one.drafts.span()).record.properties;
+      return query_messages{one.topic,
+                            std::string{find_property(properties, property::unique_key)}};
+    });
+    const auto found = cluster_.ask_many<found_messages>(master_, queries);
+    for (std::size_t i = 0; i < batches.size(); ++i) {
+      const auto sent = check_record(batches[i].drafts.span()).record;
+      bool is_stored = false;
+      if (found[i] && !queries[i].key.empty())
+        for_each_record(found[i]->records.span(), [&](const record_view& one) {
+          is_stored |= one.topic == sent.topic && is_same_write(one, sent);
+        });
+      is_stored ? count_sent(sent) : batches_.push_back(std::move(batches[i]));
+    }
+  }
+
   void flush() {
+    if (has_tier_) drop_stored();
     const auto batches = std::exchange(batches_, {});
     bytes_ = 0;
     const auto receipts = cluster_.ask_many<send_receipt>(master_, batches);
@@ -252,6 +279,7 @@ private:
   const truncated_changes& changes_;
   const std::function<void(const record_view&)>& on_sent_;
   broker_link link_;
+  bool has_tier_ = false;
   std::map<topic_name, std::optional<topic_config>> topics_;
   std::optional<wall_time_ms> last_deletion_;
   std::set<std::pair<topic_name, std::string>> undecided_;
