@@ -132,8 +132,12 @@ def test_site_that_was_forced_last_stands(sites):
             sites.await_master(3)
         sites.force(site)
         sites.cafmq("produce orders", text=site)
+    sites.cafmq("topic create load")
+    producer = sites.spawn(sites.program, "produce", "load", "--count", 1_000, "--rate", 100, "-n", sites.servers["east"], name="load")
     sites.each("west", "start")
     sites.await_copy("west")
+    assert producer.wait(60) == 0
+    assert len(sites.ask("consume load --group audit --from first --idle-exit 2")) == 1_000
     assert sites.stored("orders") == ["copied", "east"]
     sites.cafmq("store truncated west-1 --resend")
     sites.cafmq("site promote west")
