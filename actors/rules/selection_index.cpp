@@ -31,6 +31,7 @@ void selection_index::focus(const offset_span& backlog, queue_offset cut) {
   backlog_ = backlog;
   cut_ = cut;
   is_complete_ = false;
+  counts_.clear();
   stride_ = 1;
   while (backlog.size() > limits_.block_size * limits_.blocks_max * stride_)
     stride_ *= 2;
@@ -77,6 +78,7 @@ std::vector<offset_span> selection_index::missing(std::int64_t offsets_max) {
 
 void selection_index::learn(const offset_span& span, const selected_offsets& selected) {
   is_complete_ = false;
+  counts_.clear();
   const auto number = number_of(span.from);
   auto& one = blocks_[number];
   if (!selected) {
@@ -105,7 +107,13 @@ std::optional<selected_count> selection_index::count_in(const block& one,
   return found == 0 ? selected_count{} : selected_count{found, found, true, start + *first};
 }
 
-selected_count selection_index::count(const offset_span& span) const {
+selected_count selection_index::count(const offset_span& span) {
+  const auto [known, is_new] = counts_.try_emplace({span.from, span.end});
+  if (is_new) known->second = sum_blocks(span);
+  return known->second;
+}
+
+selected_count selection_index::sum_blocks(const offset_span& span) const {
   selected_count sum;
   double estimate = 0;
   auto next = span.from;

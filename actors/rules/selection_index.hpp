@@ -64,7 +64,7 @@ public:
   /// Pre: `missing` has returned the span, possibly before the last `focus`.
   void learn(const offset_span& span, const selected_offsets& selected);
   /// What was not scanned is estimated from the blocks beside it. Without any, all of it counts.
-  selected_count count(const offset_span& span) const;
+  selected_count count(const offset_span& span);
 
 private:
   struct block {
@@ -80,6 +80,7 @@ private:
   bool is_edge(std::int64_t number) const;
   offset_span missing_in(std::int64_t number) const;
   std::optional<selected_count> count_in(const block& one, const offset_span& part) const;
+  selected_count sum_blocks(const offset_span& span) const;
 
   limits limits_;
   offset_span backlog_;
@@ -87,6 +88,7 @@ private:
   std::int64_t stride_ = 1; ///< a power of two, so that a growing backlog reuses its sample
   bool is_complete_ = false;
   std::map<std::int64_t, block> blocks_;
+  std::map<std::pair<queue_offset, queue_offset>, selected_count> counts_; ///< until a change
 };
 
 } // namespace cafmq
