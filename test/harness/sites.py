@@ -20,6 +20,9 @@ BALANCER = "10.80.0.100"
 NAME_SERVER_PORT, PROXY_PORT = 9876, 8080
 ROUND_TRIP_SECONDS = 0.1
 USER, PASSWORD = "shop", SECRET
+# With a tier, segments leave the disk within seconds.
+SHORT_LOG = {"mappedFileSizeCommitLog": 1 << 18, "maxMessageSize": 1 << 16, "cleanResourceInterval": 1_000, "fileReservedTime": 0,
+             "deleteWhen": ";".join(f"{hour:02}" for hour in range(24)), "tieredStoreFileReservedTime": 720}
 
 
 def hosts(site):

@@ -1,18 +1,19 @@
 """Moves that go wrong, and what follows them, with two small sites on loopback."""
 
+import shutil
 import time
 
 import pytest
 from harness.cluster import SMALL_STORE, Cluster
 from harness.ports import LOOPBACK, free_port
-from harness.sites import other
+from harness.sites import SHORT_LOG, other
 from harness.waiting import wait_for
 
 
 class SmallSites(Cluster):
     """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
 
-    def boot(self, replicas=1):
+    def boot(self, replicas=1, **store):
         ports = {site: free_port() for site in ("east", "west")}
         self.servers = {site: f"{LOOPBACK}:{port}" for site, port in ports.items()}
         self.address = ";".join(self.servers.values())
@@ -22,7 +23,7 @@ class SmallSites(Cluster):
                 "listenPort": controller, "bindAddress": LOOPBACK, "controllerStorePath": f"{site}-0"}})
             for number in range(1, count + 1):
                 self.start(f"{site}-{number}", {
-                    "store": SMALL_STORE | {"storePathRootDir": f"{site}-{number}", "cleanResourceInterval": 500},
+                    "store": SMALL_STORE | {"storePathRootDir": f"{site}-{number}", "cleanResourceInterval": 500} | store,
                     "broker": {"brokerId": number, "brokerRole": "SYNC_MASTER", "minInSyncReplicas": min(2, count),
                                "listenPort": free_port(), "bindAddress": LOOPBACK, "brokerIP1": LOOPBACK, "autoCreateTopicEnable": False,
                                "namesrvAddr": self.servers[site], "controllerAddr": f"{LOOPBACK}:{controller}", "siteName": site,
@@ -96,6 +97,25 @@ def test_resend_restores_each_kind_and_goes_on_after_a_refusal(sites):
     assert [sites.stored(one) for one in ("closed", "fresh", "reminders", "payments")] == [["late"]] * 3 + [["decided", "late"]]
     assert [one["body"] for one in sites.ask("message scheduled reminders")] == ["late"]
     assert half not in sites.cafmq("transaction list", code=None)
+
+
+def test_repeated_resend_finds_its_messages_in_the_tier(sites):
+    sites.boot(tieredStoreFilePath=str(sites.folder / "tier"), **SHORT_LOG)
+    sites.each("west", "stop")
+    bodies = [f"{number}-".ljust(20_000, "x") for number in range(40)]
+    sites.cafmq("produce orders --set compressMsgBodyOverHowmuch=1000000", text="\n".join(bodies))
+    sites.each("east", "kill")
+    sites.each("west", "start")
+    sites.force("west")
+    sites.each("east", "start")
+    sites.await_copy("east")
+    folder = sites.nodes["east-1"].store / "truncated"
+    spare = shutil.copytree(folder, sites.folder / "spare")
+    sites.cafmq("store truncated east-1 --resend")
+    wait_for(lambda: "are in tiered storage" in sites.nodes["west-1"].log(), "a segment leaves the disk", 120, 0.5)
+    shutil.copytree(spare, folder, dirs_exist_ok=True)
+    assert sites.ask("store truncated east-1 --resend")[0]["sent"] == len(bodies)
+    assert sites.stored("orders") == sorted([*bodies, "copied"])
 
 
 def test_degraded_site_is_left_only_by_force_and_loses_nothing(sites):

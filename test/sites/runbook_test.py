@@ -6,14 +6,12 @@ import time
 
 from harness import waiting
 from harness.commands import ROOT
-from harness.sites import BALANCER, PASSWORD, PROXY_PORT, Sites, hosts
+from harness.sites import BALANCER, PASSWORD, PROXY_PORT, SHORT_LOG, Sites, hosts
 from harness.traffic import Client
 
 wait_for = functools.partial(waiting.wait_for, seconds=180, interval=1)
 
 TOPIC_TYPES = {"grpc-timers": "delay", "grpc-transactions": "transaction", "remoting": "normal"}
-SHORT_LOG = {"mappedFileSizeCommitLog": 1 << 18, "maxMessageSize": 1 << 16, "cleanResourceInterval": 1_000, "fileReservedTime": 0,
-             "deleteWhen": ";".join(f"{hour:02}" for hour in range(24)), "tieredStoreFileReservedTime": 720}
 ARCHIVED = 600  # messages of 1 kB, which fill two segments
 
 
