@@ -68,7 +68,7 @@ public:
   };
   /// These parts of `other` take the place of those here.
   void take(metadata_tables other, parts taken);
-  /// What no file has: the expiry, and the owners of queues. Locks end with a clean stop.
+  /// What no file has: the expiry, and the owners of queues.
   void take_unfiled(const metadata_tables& logged);
 
   /// Merges; the last writer wins, unless it speaks of an earlier topic of that name. False when

@@ -216,10 +216,8 @@ metadata_change metadata_tables::snapshot() const {
 
 void metadata_tables::take_unfiled(const metadata_tables& logged) {
   expiry_ = logged.expiry_;
-  for (auto [group, owners] : logged.owners_) {
-    std::erase_if(owners, [](const queue_owner& one) { return one.is_locked; });
-    set_owners({group, std::move(owners)});
-  }
+  for (const auto& [group, owners] : logged.owners_)
+    set_owners({group, owners});
 }
 
 void metadata_tables::take(metadata_tables other, parts taken) {
