@@ -19,8 +19,8 @@ static_assert(is_table_complete(), "allowance_table needs one row for each enume
 bool applies(allowance which, const story& of) {
   return !of.is_strict
          || (!allowance_table[static_cast<std::size_t>(which)].excuses_loss
-             && which != allowance::operator_election && which != allowance::lost_lock
-             && which != allowance::repeated_release && which != allowance::deduplication_window);
+             && which != allowance::operator_election && which != allowance::repeated_release
+             && which != allowance::deduplication_window);
 }
 
 std::string_view loss_advice(allowance which) {

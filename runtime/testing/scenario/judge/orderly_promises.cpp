@@ -189,7 +189,7 @@ private:
     });
   }
 
-  /// O3: a lock ends with its broker, or may not be known to the next master, and when nothing was
+  /// O3: a lock is lost only as an acknowledged message is. It ends when nothing was
   /// heard of its owner for rebalanceLockMaxLiveTime. The owner has stopped by then, but may still
   /// be at work on what it had in hand. It may have been heard last one lockInterval before an
   /// outage, and is heard again so long behind it at the latest.
@@ -205,7 +205,7 @@ private:
     const auto ended = ended_at_.find(broker);
     if (ended != ended_at_.end() && ended->second + life >= here.begun_at
         && !is_lock_replicated(here, broker, event.at))
-      return allowance::lost_lock;
+      if (const auto why = reason_to_lose_lock(here, broker, event.at)) return why;
     if (calendar_.between(here.begun_at, event.at) - (event.at - here.begun_at) >= life)
       return allowance::expired_lock; // in skipped time, nobody renews a lock
     const story_time renewal = milliseconds_in(
@@ -217,6 +217,22 @@ private:
       return matters && one.from < event.at && silence >= life;
     });
     return was_silent ? std::optional{allowance::expired_lock} : std::nullopt;
+  }
+
+  std::optional<allowance> reason_to_lose_lock(const work& here, std::string_view broker,
+                                               story_time until) const {
+    const auto role = std::ranges::find(seen_.of.brokers, broker, &broker_role::name);
+    if (seen_.has_slaves(broker) && role != seen_.of.brokers.end()
+        && setting(settings_of(seen_.of, *role), "brokerRole") != "SYNC_MASTER")
+      return allowance::async_failover;
+    const auto taken = here.taken_at.find(here.owner);
+    const auto since = taken == here.taken_at.end() ? here.begun_at : taken->second;
+    // A lock is synced, so a power cut does not take it.
+    for (const auto& loss : seen_.losses)
+      if (!loss.disk.empty() && loss.broker == broker && loss.what != deed::power_cut
+          && since <= loss.at && loss.at <= until)
+        return loss.what == deed::tear_disk ? allowance::torn_log : allowance::lost_disk;
+    return std::nullopt;
   }
 
   /// Whether the lock had time to reach the slaves, and all of them have run ever since.

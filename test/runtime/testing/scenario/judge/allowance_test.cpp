@@ -146,7 +146,7 @@ TEST_CASE("allowances: a fault excuses no redelivery that came before it") {
   CHECK(outcome(told, nothing_is_repeated_without_a_fault) == "redelivery-after-fault=1");
 }
 
-TEST_CASE("allowances: a failover excuses two owners only if the lock was not replicated") {
+TEST_CASE("allowances: only an asynchronous master can lose a lock, before it is replicated") {
   for (const int failover : {1'500, 9'000}) {
     told_run told;
     told.of.brokers.push_back({"slave", {}, "broker-a"});
@@ -160,7 +160,9 @@ TEST_CASE("allowances: a failover excuses two owners only if the lock was not re
     told.add(failover, happening::leads, "slave").place.broker = "broker-a";
     told.add(9'500, happening::begun, "billing-2", told_run::shop(0), told_run::place(0));
     CHECK(outcome(told, no_queue_has_two_owners)
-          == (failover == 1'500 ? "lost-lock=1" : "violated"));
+          == (failover == 1'500 ? "async-failover=1" : "violated"));
+    told.of.brokers.front().settings.emplace_back("brokerRole=SYNC_MASTER");
+    CHECK(outcome(told, no_queue_has_two_owners) == "violated");
   }
 }
 

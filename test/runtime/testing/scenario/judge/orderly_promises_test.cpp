@@ -123,13 +123,13 @@ TEST_CASE("no queue has two owners: work of two living members at one time is fo
   CHECK(dead.overlap() == "none");
 }
 
-TEST_CASE("no queue has two owners: locks end with their broker") {
+TEST_CASE("no queue has two owners: locks outlast a crash of their broker") {
   orderly_run told;
   told.begun(1'000, 0);
   told.befalls(2'000, deed::kill, happening::killed, "broker-a");
   told.add(2'100, happening::started, "broker-a");
   told.begun(2'200, 0, "billing-2");
-  CHECK(told.overlap() == "none");
+  CHECK(told.overlap().starts_with("billing-2 started on offset 0"));
 }
 
 TEST_CASE("no queue has two owners: a silent member keeps its lock for 60 s") {
