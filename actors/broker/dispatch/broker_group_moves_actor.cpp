@@ -8,6 +8,7 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
+#include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -182,6 +183,27 @@ void gather_commits(pointer self, std::function<void()> then) {
   close_one();
 }
 
+namespace {
+
+/// Ends the actor, and then calls its entry's `ended`. A down message would not name the group, and
+/// cost a search of all queues and groups. So it waits for a request that fails with the actor.
+void close_group(pointer self, const group_name& group, const consumer_group_handle& actor) {
+  const auto finish = [=] {
+    auto& entries = self->state.groups->entries;
+    const auto entry = entries.find(group);
+    if (entry == entries.end() || entry->second.consumers != actor) return;
+    dismiss_watcher(self, actor.address());
+    entry->second.consumers = nullptr;
+    if (const auto ended = std::exchange(entry->second.ended, {})) ended();
+  };
+  self->demonitor(actor.address());
+  self->send_exit(actor, caf::exit_reason::user_shutdown);
+  make_request(self, actor, caf::infinite, fetch_offsets{group, {}})
+    .then([=](const committed_offsets&) { finish(); }, [=](const caf::error&) { finish(); });
+}
+
+} // namespace
+
 void close_groups(pointer self, const caf::error& why, std::function<void()> then) {
   auto open = std::make_shared<std::size_t>(1);
   auto close_one = [=, then = std::move(then)] {
@@ -196,7 +218,7 @@ void close_groups(pointer self, const caf::error& why, std::function<void()> the
       if (deletion) deletion();
       close_one();
     };
-    self->send_exit(entry.consumers, caf::exit_reason::user_shutdown);
+    close_group(self, group, entry.consumers);
   }
   close_one();
 }
