@@ -70,6 +70,14 @@ void broker_port::ask_keeper(const principal& who, access_request message,
   forward(std::move(message)).then(done, failed);
 }
 
+void broker_port::list_store_findings(const principal& who, const on_reply<store_findings>& done,
+                                      const on_error& failed) const {
+  if (auto refused = authorize(who, get_broker_status{})) return failed(refused);
+  make_request(session_, caf::actor_cast<replica_probe_handle>(broker_), caf::infinite,
+               get_store_findings{})
+    .then(done, failed);
+}
+
 void broker_port::announce(const principal& who, const client_id& client,
                            const client_software& software) const {
   if (software != client_software{} && takes_announcements(capabilities_)

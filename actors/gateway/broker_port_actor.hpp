@@ -160,6 +160,11 @@ public:
     return {};
   }
 
+  /// Of the broker in this process. They need the permission for its status, whose problems they
+  /// are.
+  void list_store_findings(const principal& who, const on_reply<store_findings>& done,
+                           const on_error& failed) const;
+
   /// Tells the broker what a client says of itself. Any user may, and no response comes.
   void announce(const principal& who, const client_id& client,
                 const client_software& software) const;

@@ -51,8 +51,8 @@ public:
   /// The same for several at once, in their order: those that do not answer cost their time
   /// together.
   std::vector<result<broker_status>> statuses(const std::vector<broker_info>& brokers);
-  /// The problems in the status of its store, with their types. Failure: not_supported, over the
-  /// remoting protocol and before release 1.3.
+  /// The problems in the status of its store, with their types. Failure: not_supported, before
+  /// release 1.3, or 1.4 over the remoting protocol.
   result<std::vector<store_finding>> findings(const broker_info& broker);
   /// What went into each topic, and out of it to each group, since the start of a broker, by its
   /// address. Those that do not answer are left out.

@@ -50,7 +50,9 @@ std::vector<store_finding> findings_at(const cluster_questions& cluster,
   const auto link =
     cluster.ask<broker_link>(cluster.core().routes(), connect_broker{broker.address});
   if (!link) refuse(broker, link.error());
-  if (!link->capabilities.has(capability::replica_probes))
+  // Over the remoting protocol, the broker itself says whether it knows the request.
+  if (link->handle.node() != cluster.core().system().node()
+      && !link->capabilities.has(capability::replica_probes))
     refuse(errc::not_supported, "broker " + broker.name.value + " reports no typed findings");
   auto found = cluster.ask<store_findings>(caf::actor_cast<replica_probe_handle>(link->handle),
                                            get_store_findings{});

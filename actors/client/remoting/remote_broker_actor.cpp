@@ -383,6 +383,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     natively<get_lag>(self),
     natively<remove_group_topic>(self),
     natively<get_group_config>(self),
+    natively<get_store_findings>(self),
   };
 }
 

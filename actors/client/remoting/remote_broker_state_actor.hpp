@@ -33,7 +33,7 @@ using broker_inbox = extended_handle<
   relayed_reply(relay_call), settings_changed(change_settings), drain_status(get_drain_status),
   group_updated(configure_group), scheduled_page(list_scheduled), message_recalled(recall_in_topic),
   lane_report(describe_lanes), encoded_lag_report(get_lag), offsets_committed(remove_group_topic),
-  group_config(get_group_config), void(check_connection)>;
+  group_config(get_group_config), store_findings(get_store_findings), void(check_connection)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.

@@ -17,7 +17,7 @@ using native_operations = operation_list<
   update_group, delete_group, reset_offsets, list_transactions, get_broker_status, get_traffic,
   get_settings, access_request, get_controller_status, promote_member, change_settings,
   get_drain_status, get_controller_set, change_controllers, forget_reign, configure_group,
-  describe_lanes, get_group_config, list_replicas, get_lag, remove_group_topic>;
+  describe_lanes, get_group_config, get_store_findings, list_replicas, get_lag, remove_group_topic>;
 
 template <class Request, class... Others>
 inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);

@@ -44,6 +44,8 @@ void serve_native(session_pointer self, const command& request, const request_co
     broker.ask_controller(to.who, std::string{address}, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, update_group>) {
     broker.read_or_update(to.who, *message, done, failed);
+  } else if constexpr (std::is_same_v<Request, get_store_findings>) {
+    broker.list_store_findings(to.who, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_message>) {
     broker.recall_by_key(to.who, message->unique_key, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_in_topic>) {

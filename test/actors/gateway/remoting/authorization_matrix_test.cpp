@@ -190,13 +190,16 @@ row row_of(const remove_group_topic&) {
   return native(remove_group_topic{pay, wages}, {on_topic(may_get), on_group(may_update)});
 }
 row row_of(const list_transactions& x) { return native(x, {on_cluster(may_get)}); }
-row row_of(const get_broker_status& x) { return native(x, {on_cluster(may_get)}); }
-row row_of(const get_traffic& x) { return native(x, {on_cluster(may_get)}); }
-row row_of(const get_settings& x) { return native(x, {on_cluster(may_get)}); }
+template <class Request>
+requires gateway::is_one_of<Request, get_broker_status, get_traffic, get_settings,
+                            get_controller_status, get_drain_status, get_store_findings,
+                            list_replicas, get_controller_set>
+  row row_of(const Request& x) {
+  return native(x, {on_cluster(may_get)});
+}
 row row_of(const access_request&) {
   return native(access_request{3'005}, {on_cluster(may_update)});
 }
-row row_of(const get_controller_status& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const change_settings& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const configure_group&) {
@@ -204,9 +207,6 @@ row row_of(const configure_group&) {
     configure_group{.group = {"canary"}, .attributes = {{lane_parent_attribute, pay.value}}},
     {on_group(may_update), {"Group:canary", may_update}});
 }
-row row_of(const get_drain_status& x) { return native(x, {on_cluster(may_get)}); }
-row row_of(const list_replicas& x) { return native(x, {on_cluster(may_get)}); }
-row row_of(const get_controller_set& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const forget_reign& x) { return native(x, {on_cluster(may_update)}); }
 
