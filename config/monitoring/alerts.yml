@@ -66,6 +66,20 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.node_id }} is {{ $value }} % full"
           way_out: "Above 90 % new messages are refused. Free space, or lower store.fileReservedTime."
+      - alert: CafmqDiskFullSoon
+        expr: cafmq_disk_used_percent > 40 and delta(cafmq_disk_used_percent[1h]) > 2 and predict_linear(cafmq_disk_used_percent[1h], 4 * 3600) > 90
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "at its rate of growth, the disk of {{ $labels.node_id }} is full within four hours"
+          way_out: "Find the topic in rocketmq_throughput_in_total. Stop its producer, lower its retention, or add space."
+      - alert: CafmqDiskFull
+        expr: cafmq_unhealthy{state="disk_full"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "disk full: {{ $labels.node_id }} has no room for new messages"
+          way_out: "cafmq doctor names the largest topics. Delete one, lower the retention, or add space."
       - alert: CafmqSlowSends
         expr: histogram_quantile(0.99, rate(cafmq_send_seconds_bucket[5m])) > 1
         for: 5m

@@ -97,6 +97,7 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
   std::map<std::string, std::string> records;
   if (where.broker.empty() && address.empty()) records = cluster_records(cluster, wanted, result);
   std::string done_on;
+  std::optional<failure> failed; // the others still get the change, which may be what cures them
   for (auto& one : result.replicas)
     try {
       auto request = wanted;
@@ -107,12 +108,16 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
         std::erase_if(one.changes,
                       [](const auto& each) { return each.key == cluster_settings_key; });
       done_on += (done_on.empty() ? "" : ", ") + one.broker.address;
-    } catch (refused& end) {
-      if (!done_on.empty())
-        end.why.sentence += "; the change is in effect at " + done_on + " only, so repeat it";
-      throw;
+    } catch (const refused& end) {
+      if (failed)
+        failed->sentence += "; " + end.why.sentence;
+      else
+        failed = end.why;
     }
-  return result;
+  if (!failed) return result;
+  if (!done_on.empty())
+    failed->sentence += "; the change is confirmed at " + done_on + " only, so repeat it";
+  refuse(failed->code, failed->sentence);
 }
 
 broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,

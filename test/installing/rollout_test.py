@@ -146,9 +146,37 @@ def test_a_replaced_machine_and_a_rebuild_from_a_backup(site):
     assert "another folder" in site.install("mq4", code=1)
     site.on("mq4", "rm -r /etc/cafmq /var/lib/cafmq/*")
     site.on("mq4", "cafmq backup restore backup --config cluster/mq4/broker-a.json; chown -R cafmq: /var/lib/cafmq")
-    site.install(*STANDBY)
+    site.install("mq4")
+    assert "their controllers have a leader" in site.cafmq("doctor -n mq4:9876", code=1)
+    site.install("mq5", "mq6")
     site.await_master(3)
     assert site.cafmq("consume orders --group check --from first --count 1") == "kept\n"
+
+
+@pytest.mark.parametrize(("remedy", "is_overfull"), [("topic delete runaway", False), ("topic update runaway --retention 1s", False),
+                                                     ("config set fileReservedTime=0", False), ("config set fileReservedTime=0", True)])
+def test_full_disks_have_a_way_out(site, remedy, is_overfull):
+    def full_replicas():
+        return sum(one["state"] == "disk_full" for one in site.ask("doctor", code=None))
+
+    for host in THREE:
+        site.boot(host, "100m")
+    launch(site, settings={"store": STORE | {"cleanResourceInterval": 1000}})
+    site.run("produce orders", text="kept")
+    site.run("topic create runaway")
+    flood = site.run("produce runaway --count 250 --size 400000 --rate 20 --set compressMsgBodyOverHowmuch=1000000", code=1)
+    assert "disk full" in flood.stderr
+    for disk in site.folder.glob("mq?/lib/cafmq") if is_overfull else []:
+        (disk / "other").write_bytes(bytes(shutil.disk_usage(disk).free - (2 << 20)))
+    wait_for(lambda: full_replicas() == 3, "doctor names the state", interval=1)
+    assert "the largest topics are runaway (" in site.cafmq("doctor", code=1)
+    site.run(remedy, code=int(is_overfull))  # such a master cannot replicate the change, and says so
+    wait_for(lambda: all(shutil.disk_usage(one).free > 60 << 20 for one in site.folder.glob("mq?/lib/cafmq")), "the disks are freed")
+    site.await_master(3)
+    wait_for(lambda: site.run("produce orders", text="new", code=None).returncode == 0, "sends resume", interval=1)
+    assert full_replicas() == 0
+    if "runaway" in remedy:
+        assert "kept" in site.cafmq("consume orders --group check --from first --count 2")
 
 
 def start_balancer(site):

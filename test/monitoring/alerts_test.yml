@@ -104,6 +104,34 @@ tests:
         exp_samples: [] # alertname: CafmqDiskFilling
   - interval: 1m
     input_series:
+      - {series: 'cafmq_disk_used_percent{instance="a:1",job="cafmq",node_id="broker-a"}', values: '45+0.3x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDiskFullSoon",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqDiskFullSoon
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_disk_used_percent{instance="a:1",job="cafmq",node_id="broker-a"}', values: '70x15 71x25'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDiskFullSoon",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqDiskFullSoon
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{state="disk_full",instance="a:1",job="cafmq",node_id="broker-a"}', values: '1x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDiskFull",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{value: 1}] # alertname: CafmqDiskFull
+  - interval: 1m
+    input_series:
+      - {series: 'cafmq_unhealthy{state="disk_full",instance="a:1",job="cafmq",node_id="broker-a"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="CafmqDiskFull",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [] # alertname: CafmqDiskFull
+  - interval: 1m
+    input_series:
       - {series: 'cafmq_send_seconds_bucket{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",le="1"}', values: '0x40'}
       - {series: 'cafmq_send_seconds_bucket{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",le="5"}', values: '0+60x40'}
       - {series: 'cafmq_send_seconds_bucket{instance="a:1",job="cafmq",node_type="broker",cluster="shops",node_id="broker-a",le="+Inf"}', values: '0+60x40'}

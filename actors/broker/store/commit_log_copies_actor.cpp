@@ -35,7 +35,8 @@ std::optional<std::string> commit_log_state::replica_shortage() const {
   if (is_copy || !copies.lacks_replicas()) return std::nullopt;
   return "only " + std::to_string(copies.replicas()) + " of the "
          + std::to_string(parts.replicas_min)
-         + " required replicas (minInSyncReplicas) in sync; start the missing replicas";
+         + " required replicas (minInSyncReplicas) in sync; start the missing replicas, or free "
+           "their disks if cafmq doctor says disk full";
 }
 
 log_health commit_log_state::health() {

@@ -12,6 +12,7 @@
 #include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/codec/text_checksum.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -148,7 +149,8 @@ void message_store::in_background(file_task task) const {
 
 /// What a producer may not send.
 caf::expected<void> message_store::check(const send_batch& batch) const {
-  if (auto reason = refusal()) return unavailable(*reason);
+  if (auto reason = refusal(); reason && (batch.topic.value != metadata_topic || copy_refusal()))
+    return unavailable(*reason);
   const draft_limits limits{batch.was_accepted ? INT32_MAX : contents_->config.max_message_size};
   return validate_drafts(batch.drafts.span(), batch.topic.value, batch.count, limits);
 }

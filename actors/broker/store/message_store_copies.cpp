@@ -83,7 +83,7 @@ caf::expected<void> message_store::lead(std::int64_t epoch) {
 
 caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   assert(!has_burst());
-  if (auto reason = refusal(); reason && (repair_.is_due() || !contents_->has_tier()))
+  if (auto reason = copy_refusal(); reason && (repair_.is_due() || !contents_->has_tier()))
     return unavailable(*reason);
   if (!how.is_anew && how.common_bytes > 0
       && crc_before(*contents_, how.keep_until, how.common_bytes) != how.common_crc
@@ -309,11 +309,11 @@ caf::expected<void> message_store::copy_deletions(const std::vector<topic_deleti
   return caf::unit;
 }
 
-/// With a tier, only the master's next catalog lets a slave free its disk. So the slave uses half
-/// of the rest to get there.
+/// What frees a full disk comes through the log: a lower retention, a topic's deletion or the
+/// tier's next catalog. So a replica uses half of the rest of its disk to get there.
 std::optional<std::string> message_store::copy_refusal() const {
   auto reason = refusal();
-  if (reason && contents_->has_tier() && !repair_.is_due()
+  if (reason && !repair_.is_due()
       && 2 * disk_used_percent() <= 100 + contents_->config.disk_space_warning_level_ratio)
     return std::nullopt;
   return reason;

@@ -127,7 +127,8 @@ private:
       report.name_servers, [](const auto& one) { return is_standby(one.site.replicas); });
     if (has_master.empty() && report.missing.empty() && !has_standby)
       add(state::no_broker, weight::trouble, "no broker is registered",
-          "Start one: cafmq node --config FILE");
+          "Start one: cafmq node --config FILE. If they run, check that their controllers have a "
+          "leader; on empty machines that may need cafmq cluster init --rebuild.");
     for (const auto& broker : report.missing)
       add(state::broker_missing, weight::trouble,
           "broker " + broker.broker.value + " at " + broker.address + " has been missing for "
@@ -282,6 +283,10 @@ private:
     else if (store.disk_used_percent
              >= ratio("diskMaxUsedSpaceRatio", defaults.disk_max_used_space_ratio))
       add(state::disk_filling, weight::risk, used, remedy);
+    if (store.disk_used_percent > refusing)
+      add(state::disk_full, weight::trouble, "disk full: " + who + " has no room for new messages",
+          "Run cafmq topic delete, cafmq topic update --retention or cafmq config set "
+          "fileReservedTime=HOURS, or add space: docs/troubleshooting.md");
   }
 
   void look_at_copies(const std::string& name, const std::string& who,

@@ -33,6 +33,7 @@ enum class health_state : std::uint8_t {
   name_server_down,
   name_server_cut_off, ///< it cannot reach a master that serves
   standby_behind,      ///< a learner lags, or is missing
+  disk_full,           ///< above diskSpaceWarningLevelRatio
   other,               ///< a note, or a finding about one machine or connection
 };
 
@@ -72,6 +73,7 @@ inline constexpr auto health_states = std::to_array<health_state_names>({
   {"name_server_down", "CafmqNameServerDown"},
   {"name_server_cut_off", "CafmqNameServerCutOff"},
   {"standby_behind", "CafmqStandbyBehind"},
+  {"disk_full", "CafmqDiskFull"},
 });
 static_assert(health_states.size() == static_cast<std::size_t>(health_state::other));
 

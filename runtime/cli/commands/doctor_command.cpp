@@ -14,6 +14,7 @@
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/group_findings.hpp"
+#include "runtime/admin/reports/largest_topics.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/deployment/production_review.hpp"
 #include "runtime/cli/security/security_review.hpp"
@@ -176,15 +177,19 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
 }
 
 std::vector<symptom> look_at_cluster(const client_config& config) {
-  admin cluster{client{config, spoken_log()}};
+  const client link{config, spoken_log()};
+  admin cluster{link};
   checked_cluster seen;
   seen.report = value_or_fail(look_at(cluster));
-  // A standby site whose active one is lost has no broker to ask, but much to report.
-  if (seen.report.sites.empty() || !seen.report.brokers.empty())
+  // With no broker to ask, as in a standby site whose active one is lost, there is much to report.
+  if (!seen.report.brokers.empty() || (seen.report.sites.empty() && !seen.report.missing.empty()))
     seen.groups = value_or_fail(cluster.groups());
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
   seen.transactions = transactions_to_examine(cluster, seen.report);
   auto found = examine(seen);
+  if (std::ranges::count(found, health_state::disk_filling, &symptom::state) > 0)
+    if (auto text = largest_topics_text(link); !text.empty())
+      found.push_back({weight::note, std::move(text)});
   std::ranges::copy(review_for_production(seen.report), std::back_inserter(found));
   std::ranges::copy(review_connection(config), std::back_inserter(found));
   return found;

@@ -44,9 +44,10 @@ std::optional<std::string> store_repair::refusal() const {
   if (!broken_.empty()) return broken_;
   if (!no_room_.empty()) return no_room_;
   if (disk_full_)
-    return "the disk of " + contents_.directory.description()
+    return "disk full: the disk of " + contents_.directory.description()
            + " is fuller than diskSpaceWarningLevelRatio, "
-           + std::to_string(contents_.config.disk_space_warning_level_ratio) + " %";
+           + std::to_string(contents_.config.disk_space_warning_level_ratio)
+           + " %; cafmq doctor names the largest topics";
   return std::nullopt;
 }
 

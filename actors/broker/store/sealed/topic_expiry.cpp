@@ -1,6 +1,7 @@
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "actors/broker/store/binary_search.hpp"
 #include "actors/broker/store/queue_reading.hpp"
@@ -35,6 +36,26 @@ std::int64_t expired_bytes(const stored_queue& queue, log_position before) {
   const auto behind = queue.units.first_at_or_behind(before);
   const auto end = behind ? std::min(*behind, queue_offset{queue.expired_until}) : begin;
   return end > begin ? (end - begin) * mean_size(queue, begin, end) : 0;
+}
+
+/// How many of the first `count` segments the deleted topics fill, whose queues are gone. The
+/// record that closed a segment is a sample in proportion to size. Each round reads the same ones,
+/// so they stay in the page cache.
+std::int64_t deleted_segments(const store_contents& contents, std::size_t count) {
+  constexpr std::size_t samples_max = 64;
+  const auto stride = static_cast<std::int64_t>(std::bit_ceil(count / samples_max + 1));
+  const auto& log = contents.log;
+  const auto newest = contents.deletions.newest();
+  std::int64_t found = 0;
+  for (std::size_t i = 1; i <= count && log.first_of(i) < newest.value; ++i) {
+    const log_position first{log.first_of(i)};
+    if (first.value / log.segment_bytes() % stride != 0) continue;
+    const auto reading = log.read(first);
+    if (const auto sample = check_record(reading.bytes);
+        sample.kind == record_kind::valid && contents.deletions.covers(sample.record.topic, first))
+      found += stride;
+  }
+  return found;
 }
 
 queue_offset first_younger(const store_contents& contents, const stored_queue& queue,
@@ -131,11 +152,18 @@ std::size_t mostly_expired_segments(const store_contents& contents) {
   std::erase_if(queues,
                 [](const auto& one) { return one->expired_until <= one->units.min().value; });
   const auto& log = contents.log;
-  if (queues.empty() || log.segment_count() < 2) return 0;
+  if (log.segment_count() < 2 || (queues.empty() && contents.deletions.newest() <= log.begin()))
+    return 0;
+  const auto& config = contents.config;
+  const bool needs_room =
+    contents.directory.used_percent()
+    >= std::min(config.disk_max_used_space_ratio, config.disk_space_warning_level_ratio);
   const auto closed = log.segment_count() - 1;
   std::size_t best = 0;
   for (std::size_t count = 1;; count = std::min(2 * count, closed)) {
-    std::int64_t expired = 0;
+    const auto deleted = deleted_segments(contents, count);
+    if (needs_room && 10 * deleted >= static_cast<std::int64_t>(count)) best = count;
+    auto expired = deleted * log.segment_bytes();
     for (const auto& queue : queues)
       expired += expired_bytes(*queue, {log.first_of(count)});
     if (4 * expired >= 3 * log.segment_bytes() * static_cast<std::int64_t>(count)) best = count;

@@ -31,7 +31,8 @@ void move_start(const store_contents& contents, stored_queue& queue,
                 const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
 
 /// How many of the oldest segments consist so largely of expired messages that it pays to retain
-/// the others and delete them.
+/// the others and delete them. Deleted topics count as expired; on a filling disk, a tenth
+/// suffices.
 std::size_t mostly_expired_segments(const store_contents& contents);
 
 } // namespace cafmq

@@ -82,6 +82,23 @@ TEST_CASE_FIXTURE(expiry_stage,
   CHECK(all("audit") == numbered(0, 4));
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a deleted topic is freed, and the others stay") {
+  flood("orders");
+  flood("orders");
+  flood("runaway");
+  const auto kept = all("orders");
+  REQUIRE(store->copy_deletions({{{"runaway"}, store->end()}}));
+  pass(1'000);
+  CHECK(store->begin().value == 0); // it is not worth the copying yet
+  directory.now.used_percent = 80;
+  pass(1'000);
+  CHECK(store->end() - store->begin() <= 4'096);
+  CHECK(store->retained_bytes() < store->end().value * 3 / 4);
+  reopen();
+  CHECK(all("orders") == kept);
+  CHECK(all("runaway").empty());
+}
+
 TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a long retention ends on time") {
   put("audit", "first");
   now += 10 * day_ms;
