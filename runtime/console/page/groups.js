@@ -71,7 +71,7 @@ let known = {of: '', lags: []}; // of the group that is shown, for an hour
 async function load({group}) {
   if (known.of !== group) known = {of: group, lags: []};
   const answer = await ask('group', {group, since: known.lags.at(-1)?.[0]});
-  known.lags = one.lagAccuracy === 'unknown' ? known.lags : [...known.lags, ...answer.lags].slice(-360);
+  known.lags = [...known.lags, ...answer.lags].slice(-360);
   const heads = await Promise.all(
     standing(answer.group)
       .slice(0, shownStuck)
@@ -145,7 +145,7 @@ export const groupPage = {
   draw({group: one, at: time, troubles, heads, ...settings}, {group}) {
     const topics = one.topics.map(({topic}) => topic);
     const isConsuming = one.kind === 'consumers';
-    const lags = [...known.lags, [time, one.lag]];
+    const lags = one.lagAccuracy === 'unknown' ? known.lags : [...known.lags, [time, one.lag]];
     return [
       heading(
         group,
