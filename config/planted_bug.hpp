@@ -57,6 +57,8 @@ enum class bug : std::uint8_t {
   commit_beyond_end,       ///< a group keeps an offset that lies behind the end of its queue
   take_over_incomplete,    ///< in a planned move, a learner takes over before it has the whole log
   keep_overruled_site,     ///< a site stays active although the other one was forced to take over
+  delete_unconfirmed,      ///< a topic's messages go before the deletion is confirmed, for good
+  expire_unconfirmed,      ///< retention follows changes that a failover can still undo
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

@@ -50,7 +50,8 @@ struct begin_copy {
   std::int32_t common_bytes = 0; ///< of the master's log before `keep_until`, with their CRC
   std::uint32_t common_crc = 0;
   std::vector<log_epoch> epochs; ///< of the master's log
-  /// Nothing is kept: the copy begins at `begin`, and its queues where these say.
+  /// Nothing is kept: the copy begins at `begin`, and its queues where these say. The store may
+  /// need them without `is_anew`, too.
   bool is_anew = false;
   log_position begin;
   std::vector<queue_position> queue_starts;

@@ -343,7 +343,8 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   const auto config = live_->get();
   const config_follower live{live_};
   const auto view = store->view();
-  read_extent_ = [weak = std::weak_ptr{view}] {
+  view_ = view;
+  read_extent_ = [weak = view_] {
     const auto open = weak.lock();
     return open ? open->extent() : log_extent{};
   };

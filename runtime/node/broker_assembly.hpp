@@ -30,6 +30,7 @@ namespace cafmq {
 class log_home;
 class message_store;
 class replica_clocks;
+class store_view;
 
 /// Ask a broker this before a clean stop, and wait for the answer up to the limit: all groups let
 /// their members commit first, so that whoever gets their queues afterwards repeats nothing.
@@ -83,6 +84,9 @@ public:
   /// Any thread may call the result. It gives an empty extent once the store is closed.
   const std::function<log_extent()>& log_reader() const { return read_extent_; }
 
+  /// Null once the store is closed.
+  std::shared_ptr<const store_view> stored() const { return view_.lock(); }
+
   /// Asks one actor to end; returns whether it has ended.
   using end_one = std::function<bool(const caf::actor&, std::string_view name)>;
   /// The clean stop, in the order that loses nothing, and gives all handles back. False when
@@ -99,6 +103,7 @@ private:
   std::function<std::optional<wall_time_ms>()> confirmed_clock_;
   wall_clock record_clock_;
   std::function<log_extent()> read_extent_;
+  std::weak_ptr<const store_view> view_;
   caf::actor clock_check_;
   commit_log_handle commit_log_;
   cold_reader_handle cold_reader_;

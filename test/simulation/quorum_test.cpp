@@ -3,6 +3,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
+#include "actors/broker/store/store_view.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::quorum_test {
@@ -103,6 +104,50 @@ TEST_CASE("D30: the slave that has the acknowledged messages is elected") {
     CHECK(s.resumes_within(500ms));
     CHECK(s.has_all_acknowledged());
   }
+}
+
+TEST_CASE("a deletion that a cut-off master cannot confirm takes no message") {
+  three_replicas s;
+  for (const auto* slave : {"2", "3"})
+    s.cut("1", slave);
+  CHECK(code_of(s.within<topic_deleted>(10s, delete_topic{{"orders"}}).error()) == errc::outcome_unknown);
+  REQUIRE(s.master() != "1");
+  CHECK(s.stored("1")->deletions().log_ends.empty());
+  for (const auto* slave : {"2", "3"})
+    s.cut("1", slave, false);
+  s.system.advance(10s);
+  REQUIRE(s.is_acknowledged());
+  CHECK(s.stored("1")->read_body({{"orders"}, {0}}, {0}));
+  CHECK(s.system.ask<topic_configs>(s.broker("1"), get_topic_configs{{"orders"}}));
+}
+
+TEST_CASE("the next master completes a deletion that is in its log") {
+  three_replicas s;
+  for (const auto* slave : {"2", "3"})
+    s.change_link(slave, "1", [](auto& link) { link.is_cut = true; });
+  CHECK_FALSE(s.within<topic_deleted>(50ms, delete_topic{{"orders"}}));
+  s.kill("1");
+  s.system.advance(10s);
+  for (const auto* replica : {"2", "3"})
+    CHECK(s.stored(replica)->max({{"orders"}, {0}}).value == 0);
+  CHECK(s.is_acknowledged()); // which creates it again
+}
+
+TEST_CASE("a timer that is due while a deletion waits does not bring its topic back") {
+  three_replicas s;
+  byte_block::bytes drafts;
+  encode_draft(drafts, {.topic = "orders", .body = "body", .properties = "DELAY\0011\002"});
+  send_batch batch;
+  batch.topic.value = "orders";
+  batch.drafts = byte_block{std::move(drafts)};
+  REQUIRE(s.within<send_receipt>(700ms, batch));
+  for (const auto* slave : {"2", "3"})
+    s.freeze(slave);
+  CHECK_FALSE(s.within<topic_deleted>(600ms, delete_topic{{"orders"}}));
+  for (const auto* slave : {"2", "3"})
+    s.freeze(slave, false);
+  s.system.advance(5s);
+  CHECK(code_of(s.within<topic_configs>(1ms, get_topic_configs{{"orders"}}).error()) == errc::topic_not_exist);
 }
 
 TEST_CASE("D30: one slave alone is not elected while the other may have more") {

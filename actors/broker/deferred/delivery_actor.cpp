@@ -24,7 +24,8 @@ bool is_final(const caf::error& why) {
 }
 
 void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
-                 const deliver_due& due, const std::function<void()>& then) {
+                 const deliver_due& due, log_position waited_at,
+                 const std::function<void()>& then) {
   make_request(self, broker, caf::infinite, due)
     .then([=](const send_receipt&) { then(); },
           [=](const caf::error& why) {
@@ -36,7 +37,7 @@ void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
             }
             log::debug("delayed-retried", "pending messages for topic ", batch.topic,
                        " will be retried: ", sentence(why));
-            refused_delivery again{due, then};
+            refused_delivery again{due, then, waited_at};
             again.due.batch.repeated = true; // it may be stored all the same
             self->delayed_send(self, between_tries, std::move(again));
           });
@@ -61,14 +62,15 @@ void deliver(caf::event_based_actor* self, const delay_host_handle& broker, mess
     due.batch.not_before = one.not_before;
     due.batch.type = type;
     due.moves = one.moves;
-    deliver_one(self, broker, due, end_one);
+    deliver_one(self, broker, due, one.waited_at, end_one);
   }
   end_one();
 }
 
 void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker,
-                   const refused_delivery& refused) {
-  deliver_one(self, broker, refused.due, refused.then);
+                   const refused_delivery& refused, const topic_deletions& deletions) {
+  if (deletions.covers(refused.due.batch.topic.value, refused.waited_at)) return refused.then();
+  deliver_one(self, broker, refused.due, refused.waited_at, refused.then);
 }
 
 } // namespace cafmq::delivering

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "actors/broker/deferred/due_batches.hpp"
+#include "messages/codec/metadata_json.hpp"
 #include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -18,6 +19,7 @@ namespace cafmq::delivering {
 struct refused_delivery {
   deliver_due due;
   std::function<void()> then;
+  log_position waited_at{};
 };
 
 /// Brings batches to their queues, and calls `then` when all of them are stored. A broker that
@@ -25,8 +27,9 @@ struct refused_delivery {
 /// what they count as.
 void deliver(caf::event_based_actor* self, const delay_host_handle& broker, message_type type,
              std::vector<due_batch> batches, const std::function<void()>& then);
+/// Drops the batch if its topic was deleted meanwhile.
 void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker,
-                   const refused_delivery& refused);
+                   const refused_delivery& refused, const topic_deletions& deletions);
 
 } // namespace cafmq::delivering
 

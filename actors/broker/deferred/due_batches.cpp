@@ -12,11 +12,17 @@ void due_batches::add(due_message message, bool may_be_there, log_position waite
   const bool fits = last != batches_.rend() && !may_be_there && !last->may_be_there
                     && last->drafts.size() + message.draft.size() <= bytes_max_;
   if (!fits) {
-    batches_.push_back({message.own, 1, std::move(message.draft), may_be_there, waited_at});
+    batches_.push_back(
+      {message.own, 1, std::move(message.draft), may_be_there, waited_at, false, waited_at});
     return;
   }
   ++last->count;
   last->drafts.insert(last->drafts.end(), message.draft.begin(), message.draft.end());
+}
+
+void due_batches::add_committed(due_message message, bool may_be_there, log_position half) {
+  add(std::move(message), may_be_there, half);
+  batches_.back().not_before = {};
 }
 
 void due_batches::add_moving(due_message timer) {

@@ -42,6 +42,7 @@ void take_tick(pointer self) {
   count_messages(self);
   keep_registered(self);
   save_topics_when_due(self);
+  resume_deletions(self);
   tend_duty(self);
   tend_delays(self);
   tend_transactions(self);

@@ -16,6 +16,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 
 namespace cafmq::front_door {
 
@@ -23,8 +24,9 @@ struct topic_desk {
   topic_journal journal;
   /// What happens once a change is on disk or refused.
   std::map<topic_journal::ticket, std::function<void(const topic_journal::outcome&)>> changes;
-  /// Topics whose deletion is under way: still in the table, and closed to all.
-  std::set<topic_name> deleting;
+  /// Topics whose deletion is under way, and who waits for it. They are closed to all.
+  std::map<topic_name, std::vector<confirmation>> deleting;
+  std::set<topic_name> marked; ///< all that `awaits_deletion`
 };
 
 namespace {
@@ -59,6 +61,12 @@ void announce(pointer self, const topic_changes& changes) {
   std::vector<topic_name> names = changes.removed;
   for (const auto& topic : changes.changed)
     names.push_back(topic.topic);
+  auto& desk = *self->state.topics;
+  for (const auto& topic : names)
+    if (const auto* now = desk.journal.table().find(topic); now != nullptr && awaits_deletion(*now))
+      desk.marked.insert(topic);
+    else
+      desk.marked.erase(topic);
   for (const auto& topic : names)
     topic_became(self, topic);
   for (const auto& topic : changes.removed)
@@ -100,11 +108,54 @@ void widen_topic(pointer self, topic_config topic, std::int32_t queues) {
   submit_change(self, set_topic{std::move(topic)}, [](const auto&) {});
 }
 
+bool is_closed(const topic_desk& desk, const topic_name& topic) {
+  return desk.deleting.contains(topic) || desk.marked.contains(topic);
+}
+
+/// Only a mark that no failover can undo lets the messages go. The table comes last, so a deletion
+/// that the disk refuses, or that a crash cuts short, can be repeated.
+void run_deletion(pointer self, const topic_name& topic) {
+  const auto desk = self->state.topics;
+  const confirmation end = [weak = std::weak_ptr{desk}, topic](const caf::error& why) {
+    if (const auto current = weak.lock())
+      if (const auto waiting = current->deleting.extract(topic))
+        for (const auto& then : waiting.mapped())
+          then(why);
+  };
+  const auto is_current = [self, weak = std::weak_ptr{desk}] {
+    return weak.lock() == self->state.topics;
+  };
+  const auto submit = [=](topic_change change, const confirmation& then) {
+    const auto saved = [then](const topic_journal::outcome& outcome) {
+      then(outcome.topic ? caf::error{} : outcome.topic.error());
+    };
+    if (!submit_change(self, std::move(change), saved)) end(busy_with_changes(self->state));
+  };
+  const auto drop = [=](const queues_removed&) {
+    if (!is_current()) return;
+    forget_offsets_in(self, topic);
+    submit(drop_topic{topic}, end);
+  };
+  const confirmation remove = [=](const caf::error& why) {
+    if (why || !is_current()) return end(why);
+    make_request(self, self->state.parts.commit_log, caf::infinite, remove_queues{topic})
+      .then(drop, end);
+  };
+  submit(renew_topic{topic}, [=](const caf::error& why) {
+    if (why) return end(why);
+    end_queues(self, topic);
+    const bool is_marked = self->state.topics->marked.contains(topic);
+    is_marked && !planted(bug::delete_unconfirmed) ? confirm_definitions(self, remove) : remove({});
+  });
+}
+
 } // namespace
 
 std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics) {
   auto desk = std::make_shared<topic_desk>();
   desk->journal = std::move(topics);
+  for (const auto& topic : desk->journal.table().all())
+    if (awaits_deletion(topic)) desk->marked.insert(topic.topic);
   return desk;
 }
 
@@ -152,7 +203,7 @@ const topic_config* open_topic(const state& broker, const topic_name& topic) {
   static const topic_config light{all_light_queues().topic, 1, 1, permission::read, 0, false, {}};
   if (broker.config.store.enable_lmq && is_light_name(topic.value)) return &light;
   const auto& desk = *broker.topics;
-  return desk.deleting.contains(topic) ? nullptr : desk.journal.table().find(topic);
+  return is_closed(desk, topic) ? nullptr : desk.journal.table().find(topic);
 }
 
 bool is_in_open_topic(const state& broker, const queue_position& position) {
@@ -166,7 +217,7 @@ const topic_table& topics_of(const state& broker) { return broker.topics->journa
 caf::error create_by_sending(pointer self, const topic_name& topic,
                              std::function<void(const caf::expected<topic_config>&)> done) {
   auto& broker = self->state;
-  if (broker.topics->deleting.contains(topic)) return being_deleted(broker, topic);
+  if (is_closed(*broker.topics, topic)) return being_deleted(broker, topic);
   if (!topics_of(broker).may_auto_create(topic))
     return make_error(errc::topic_not_exist,
                       "topic " + topic.value + " is not on broker " + broker.config.broker_name
@@ -182,7 +233,7 @@ caf::error create_by_sending(pointer self, const topic_name& topic,
 
 caf::error make_topic_of_group(pointer self, const topic_name& topic, std::int32_t queues,
                                std::function<void(const caf::expected<topic_config>&)> done) {
-  if (self->state.topics->deleting.contains(topic)) return being_deleted(self->state, topic);
+  if (is_closed(*self->state.topics, topic)) return being_deleted(self->state, topic);
   topic_config config;
   config.topic = topic;
   config.read_queues = config.write_queues = queues;
@@ -212,7 +263,7 @@ void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is
   };
   bool lacks_none = true;
   for (const auto& topic : topics) {
-    if (known.find(topic.topic) != nullptr) continue;
+    if (known.find(topic.topic) != nullptr || awaits_deletion(topic)) continue;
     lacks_none = false;
     self->state.has_joined_cluster = true;
     submit_change(self, adopt_topic{without_broker_permission(topic)}, report);
@@ -301,43 +352,37 @@ void make_found_topic(pointer self, const topic_name& topic, std::int32_t queues
 }
 
 void end_topic_changes(pointer self, const caf::error& why) {
+  for (const auto& [topic, waiting] : std::exchange(self->state.topics->deleting, {}))
+    for (const auto& then : waiting)
+      then(make_error(errc::outcome_unknown,
+                      "broker " + self->state.config.broker_name
+                        + " stopped or changed its role during the deletion; repeat the command"));
   for (auto& [id, go_on] : std::exchange(self->state.topics->changes, {}))
     go_on({id, {}, caf::expected<topic_config>{why}});
 }
 
-/// The table comes last: a deletion that the disk refuses, or that a crash cuts short, leaves a
-/// topic that can be deleted again. It counts as made again then, so that nobody goes on at an old
-/// offset.
 caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& request) {
   audit::native_change(self->system(), self->current_sender(), change_text(request));
   auto& broker = self->state;
   const auto& topic = request.topic;
   if (auto refused = topics_of(broker).check_drop(topic)) return refused;
-  if (!broker.topics->deleting.insert(topic).second) return being_deleted(broker, topic);
   auto promise = self->make_response_promise<topic_deleted>();
-  auto fail = [self, promise, topic](const caf::error& why) mutable {
-    self->state.topics->deleting.erase(topic);
-    promise.deliver(why);
-  };
-  auto dropped = [self, promise, topic, fail](const topic_journal::outcome& outcome) mutable {
-    if (!outcome.topic) return fail(outcome.topic.error());
-    self->state.topics->deleting.erase(topic);
-    confirm_definitions(self, deliver_if_confirmed(promise, topic_deleted{}));
-  };
-  auto remove = [=](const topic_journal::outcome& renewed) mutable {
-    if (!renewed.topic) return fail(renewed.topic.error());
-    end_queues(self, topic);
-    make_request(self, self->state.parts.commit_log, caf::infinite, remove_queues{topic})
-      .then(
-        [=](const queues_removed&) mutable {
-          forget_offsets_in(self, topic);
-          if (!submit_change(self, drop_topic{topic}, dropped))
-            fail(busy_with_changes(self->state));
-        },
-        fail);
-  };
-  if (!submit_change(self, renew_topic{topic}, remove)) fail(busy_with_changes(broker));
+  const auto [waiting, is_new] = broker.topics->deleting.try_emplace(topic);
+  const auto respond = deliver_if_confirmed(promise, topic_deleted{});
+  if (waiting->second.size() >= waiting_changes_max)
+    respond(busy_with_changes(broker));
+  else
+    waiting->second.emplace_back(
+      [=](const caf::error& why) { why ? respond(why) : confirm_definitions(self, respond); });
+  if (is_new) run_deletion(self, topic);
   return promise;
+}
+
+void resume_deletions(pointer self) {
+  auto& desk = *self->state.topics;
+  if (desk.marked.empty() || check_duty(self->state, service::writing)) return;
+  for (const auto& topic : desk.marked)
+    if (desk.deleting.try_emplace(topic).second) run_deletion(self, topic);
 }
 
 } // namespace cafmq::front_door

@@ -12,6 +12,8 @@ std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics);
 
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request);
 caf::result<topic_deleted> remove_topic(pointer self, const delete_topic& request);
+/// Those that a former master has begun, or that had to wait for replicas or the disk.
+void resume_deletions(pointer self);
 
 /// Null where there is no such topic, or its deletion is under way.
 const topic_config* open_topic(const state& broker, const topic_name& topic);

@@ -22,6 +22,8 @@ constexpr wall_time_ms created_before_records = 1;
 /// the last deletion; releases before 1.2 wrote "true".
 constexpr const char* adopted_attribute = "cafmq.hasClusterTopics";
 
+constexpr const char* deleting_attribute = "cafmq.deleting";
+
 constexpr std::int32_t permission_mask = permission::read_write | permission::inherit;
 
 caf::expected<void> check(const topic_config& topic) {
@@ -105,6 +107,10 @@ caf::error system_topic_error(const topic_name& topic) {
 }
 
 } // namespace
+
+bool awaits_deletion(const topic_config& topic) {
+  return topic.perm == 0 && topic.attributes.contains(deleting_attribute);
+}
 
 topic_table::topic_table(const broker_config& config, data_version version,
                          std::map<topic_name, topic_config> stored, wall_time_ms now)
@@ -221,6 +227,11 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
       wanted.attributes = {{inferred_scope_attribute, "true"}};
     merge_attributes(wanted, *change.changes);
   }
+  wanted.attributes.erase(deleting_attribute);
+  if (const auto* before = find(wanted.topic); before != nullptr && awaits_deletion(*before))
+    return make_error(errc::system_busy, "topic " + wanted.topic.value
+                                           + " is being deleted from broker " + config_.broker_name
+                                           + "; try again when its replicas are in sync");
   if (auto refused = check_attribute_sizes(find(wanted.topic), wanted)) return refused;
   if (auto valid = check(wanted); !valid) return valid.error();
   if (is_system_topic(wanted.topic, config_)) return system_topic_error(wanted.topic);
@@ -277,8 +288,13 @@ caf::expected<topic_config> topic_table::apply_one(const set_layout& change, wal
 
 caf::expected<topic_config> topic_table::apply_one(const renew_topic& change, wall_time_ms now) {
   if (auto refused = check_drop(change.topic)) return refused;
-  advance(now);
   auto& topic = topics_.find(change.topic)->second;
+  if (awaits_deletion(topic)) return topic;
+  advance(now);
+  if (!config_.controller_addr.empty()) {
+    topic.perm = 0;
+    topic.attributes[deleting_attribute] = "true";
+  }
   topic.created = std::max(version_.timestamp, topic.created + 1);
   return topic;
 }

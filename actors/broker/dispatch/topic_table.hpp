@@ -27,6 +27,7 @@ struct auto_create_topic {
   topic_name topic;
 };
 /// Before its messages are deleted: offsets from before count no more, however far that gets.
+/// With controllers it also closes the topic for good: see `awaits_deletion`.
 struct renew_topic {
   topic_name topic;
 };
@@ -51,6 +52,10 @@ struct set_layout {
 
 using topic_change = std::variant<set_topic, auto_create_topic, renew_topic, drop_topic,
                                   adopt_topic, end_adoption, use_settings, set_layout>;
+
+/// Whether a master has decided to delete the topic. Any later master completes that. The topic has
+/// no permissions either, so that an earlier release accepts no message for it.
+bool awaits_deletion(const topic_config& topic);
 
 /// The topics of one broker. A value: a copy can be changed, saved, and then take the old one's
 /// place.

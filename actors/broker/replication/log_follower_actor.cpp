@@ -275,10 +275,8 @@ void begin_as_planned(follower_pointer self, const log_extent& own, const follow
   how.deletions = other.deletions;
   how.is_anew = is_anew;
   how.is_redundant = plan.is_redundant;
-  if (is_anew) {
-    how.begin = other.log.begin;
-    how.queue_starts = other.queue_starts;
-  }
+  how.begin = other.log.begin;
+  how.queue_starts = other.queue_starts;
   state.wants_metadata = (is_anew || state.parts.is_replaced) && state.other.snapshot == no_offset
                          && state.order.mode == follow_mode::catch_up;
   ask<log_extent>(self, state.parts.commit_log, std::move(how), [=](const log_extent& kept) {

@@ -6,6 +6,7 @@
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/duration_text.hpp"
 
 // What the commit log deletes, and what it reports about messages that wait too long.
@@ -45,6 +46,27 @@ void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin,
               log::as{"position", begin.value});
 }
 
+/// A truncation cannot bring back what retention has deleted, so retention obeys only confirmed
+/// topics, settings and progress. A full disk cannot wait for that.
+void await_confirmed_log(commit_log_state& state,
+                         const std::function<void(const caf::error&)>& then) {
+  if (state.is_copy || state.store().refusal() || planted(bug::expire_unconfirmed)) return then({});
+  const auto unconfirmed = make_error(
+    errc::service_not_available,
+    "retention waits until the replicas have confirmed the log; try again when they are in sync");
+  if (!state.has_led) return then(state.parts.confirmed_clock ? unconfirmed : caf::error{});
+  if (state.copies.rule() != copy_rule::all_copies
+      || (!state.copies.lacks_replicas() && state.copies.copied() >= state.store().end()))
+    return then({});
+  make_request(state.self, caf::actor_cast<metadata_writer_handle>(state.self), caf::infinite,
+               confirm_log{})
+    .then(
+      [=](const send_receipt& receipt) {
+        then(receipt.status == send_status::send_ok ? caf::error{} : unconfirmed);
+      },
+      then);
+}
+
 } // namespace
 
 /// A master that may work alone cannot wait for a second clock.
@@ -78,21 +100,25 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
   make_request(self, position_source, caf::infinite, positions_query())
     .then(
       [=, this, time = confirmed_time(), end = store().end()](retention_facts& facts) {
-        consumers = consumer_positions{std::move(facts.groups), std::move(facts.topics),
-                                       facts.expiry, std::move(facts.compacted)};
+        const auto positions =
+          std::make_shared<consumer_positions>(std::move(facts.groups), std::move(facts.topics),
+                                               facts.expiry, std::move(facts.compacted));
         master_expiry = facts.expiry;
         if (parts.tier && time && facts.is_leading && epoch == store().view()->log_epoch()
             && !was_suspended())
           tier_facts = std::make_shared<tier_policy>(
-            tier_policy{consumers, config, store().jumps(), *time, end, facts.log_id});
-        then({});
+            tier_policy{*positions, config, store().jumps(), *time, end, facts.log_id});
+        await_confirmed_log(*this, [=, this](const caf::error& why) {
+          if (!why) consumers = *positions;
+          then(why);
+        });
         if (!parts.tier) return;
         advance_tier();
         if (ending) return;
         self->send(running_sealer(),
                    tier_check{facts.log_id, give_up_in(config), config.clean_resource_interval,
                               has_led && facts.is_leading, now()});
-        self->send(running_sealer(), copy_popped{consumers, parts.cold_reader,
+        self->send(running_sealer(), copy_popped{*positions, parts.cold_reader,
                                                  config.disk_space_warning_level_ratio});
       },
       then);
@@ -100,9 +126,9 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
 
 void commit_log_state::fetch_positions(bool then_clean) {
   request_facts([=, this](const caf::error& why) {
-    if (why || !then_clean) return; // an error: the broker is stopping
+    if (!then_clean) return;
     awaits_positions = false;
-    if (!was_suspended()) clean();
+    if (!why && !was_suspended()) clean();
   });
 }
 

@@ -323,6 +323,11 @@ private:
   /// At once if the disk is nearly full, because the task may make room.
   void in_background(file_task task) const;
 
+  // message_store_deletions.cpp
+  bool has_undone_deletion(const cafmq::begin_copy& how) const;
+  caf::expected<void> copy_afresh(cafmq::begin_copy how);
+  caf::expected<void> confine_deletions(const cafmq::begin_copy& how);
+
   // message_store_retention.cpp
   retention_decision due_segments(wall_time_ms now, int hour) const;
   void keep_unchecked(retention_decision& decision);

@@ -106,9 +106,11 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
                "there, and empty the store of the one that differs from the others");
   }
   if (auto saved = set_acknowledges_all(false); !saved) return saved;
+  if (!how.is_anew && has_undone_deletion(how)) return copy_afresh(how);
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
   if (how.is_anew || view_->max(catalog_queue()) < catalog_end_) reload_catalog();
   if (!changed) return changed;
+  if (auto confined = confine_deletions(how); !confined) return confined;
   is_copy_ = true;
   contents_->is_copy = true;
   if (auto adopted = contents_->epochs.adopt(how.epochs); !adopted) return adopted;
@@ -297,16 +299,6 @@ caf::expected<log_position> message_store::append_retained(std::span<const std::
   retained_copied_at_ = steady_now_;
   if (contents_->sealed.tier.catalog()->sequence == 0) catalog_end_ = {}; // it may be among them
   return end;
-}
-
-caf::expected<void> message_store::copy_deletions(const std::vector<topic_deletion>& deletions) {
-  for (const auto& one : deletions) {
-    if (knows(one)) continue;
-    if (auto added = add_deletion(one); !added) return added;
-    if (auto removed = contents_->queues.remove_topic(one.topic.value, one.log_end); !removed)
-      return removed;
-  }
-  return caf::unit;
 }
 
 /// What frees a full disk comes through the log: a lower retention, a topic's deletion or the

@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/planted_bug.hpp"
 #include "messages/codec/metadata_records.hpp"
 
 namespace cafmq::writing {
@@ -24,16 +25,27 @@ bool may_name(const record_view& metadata, std::string_view topic) {
              || part->text.find('"' + std::string{topic} + '"') != std::string_view::npos);
 }
 
+/// The confirmed end, because a failover may give later positions to a new topic of that name.
+log_position deletion_end(const message_store& store, const topic_name& topic) {
+  if (planted(bug::delete_unconfirmed)) return store.end();
+  auto end = store.view()->confirmed_end();
+  if (end < store.end())
+    for (const auto& queue : store.contents()->queues.all())
+      if (queue->name.topic == topic) end = std::max(end, queue->units.end_position());
+  return end;
+}
+
 } // namespace
 
 /// The steps of `message_store::remove_topic`.
 caf::result<queues_removed> topic_deleter::remove(const topic_name& topic) {
+  if (log_.is_copy) return log_.not_master();
   auto* self = log_.self;
   log_.close_burst();
   std::erase_if(log_.watchers, [&](const auto& watcher) { return watcher.first.topic == topic; });
   if (log_.parts.counters) log_.parts.counters->topics.forget(topic);
   log_.meter.reset();
-  const topic_deletion deletion{topic, log_.store().end()};
+  const topic_deletion deletion{topic, deletion_end(log_.store(), topic)};
   auto promise = self->make_response_promise<queues_removed>();
   topics_.insert(topic.value);
   const bool waits_for_slaves = log_.copies.rule() != copy_rule::none;

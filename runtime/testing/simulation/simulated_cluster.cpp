@@ -475,6 +475,10 @@ metadata_store_handle simulated_cluster::metadata_store(const std::string& broke
   return std::get<broker_machine>(at(broker).role).parts.metadata_store();
 }
 
+std::shared_ptr<const store_view> simulated_cluster::stored(const std::string& broker) const {
+  return std::get<broker_machine>(at(broker).role).parts.stored();
+}
+
 controller_handle simulated_cluster::controller(const std::string& name) const {
   return std::get<controller_machine>(at(name).role).handle;
 }

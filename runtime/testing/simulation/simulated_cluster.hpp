@@ -21,6 +21,10 @@
 #include "runtime/testing/simulation/simulated_bucket.hpp"
 #include "runtime/testing/simulation/simulated_network.hpp"
 
+namespace cafmq {
+class store_view;
+}
+
 namespace cafmq::simulation {
 
 /// A store whose files are so small that a thousand messages meet every border, and that costs
@@ -90,6 +94,7 @@ public:
   /// Null while it does not run.
   broker_handle broker(const std::string& name) const;
   metadata_store_handle metadata_store(const std::string& broker) const;
+  std::shared_ptr<const store_view> stored(const std::string& broker) const;
   controller_handle controller(const std::string& name) const;
   name_server_handle name_server(const std::string& name) const;
   client_handle client(const std::string& name) const;

@@ -226,7 +226,9 @@ caf::behavior delay_actor(pointer self, const delay_parts& parts) {
     },
     [=](const search_scheduled& request) { return search_levels(self, request); },
     [=](get_delayed_count) { return count_waiting(self->state); },
-    [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
+    [=](const refused_delivery& one) {
+      deliver_again(self, self->state.parts.broker, one, self->state.parts.deletions());
+    },
   };
 }
 

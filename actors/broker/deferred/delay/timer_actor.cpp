@@ -346,7 +346,9 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
       const auto& index = self->state.index;
       return delayed_count{index && index->is_finished(one.offset) ? 0 : 1};
     },
-    [=](const refused_delivery& one) { deliver_again(self, self->state.parts.broker, one); },
+    [=](const refused_delivery& one) {
+      deliver_again(self, self->state.parts.broker, one, self->state.parts.deletions());
+    },
   };
 }
 

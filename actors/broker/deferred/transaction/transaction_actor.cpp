@@ -105,7 +105,8 @@ transaction_end follow(pointer self, decisions& all, const record_view& half,
   if (wanted.state == transaction_state::commit || planted(bug::commit_rolled_back)) {
     auto message = for_consumers(half);
     if (message && !state.parts.deletions().covers(message->own.topic.value, half.position)) {
-      all.committed.add(std::move(*message), facts_of(half).first < state.parts.former_end);
+      all.committed.add_committed(std::move(*message),
+                                  facts_of(half).first < state.parts.former_end, half.position);
       return transaction_end::committed;
     }
     log::warn("transaction-without-topic",
@@ -400,7 +401,7 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
     },
     [=](const look_at_open& reminder) { look(self, reminder); },
     [=](const delivering::refused_delivery& one) {
-      delivering::deliver_again(self, host(self), one);
+      delivering::deliver_again(self, host(self), one, self->state.parts.deletions());
     },
   };
 }

@@ -14,6 +14,7 @@
 #include "runtime/testing/scenario/explore/site_scenario.hpp"
 #include "runtime/testing/scenario/explore/storage_scenario.hpp"
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
+#include "runtime/testing/scenario/explore/truncation_scenario.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_check.hpp"
 
@@ -327,6 +328,7 @@ story invent(std::uint64_t seed, family of) {
   if (of == family::liveness || (of == family::strict && seed % 7 >= 5))
     return invent_liveness(seed);
   if (of == family::sites) return invent_sites(seed);
+  if (of == family::truncations) return invent_truncation(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
   // 7 is coprime to the periods of the short family's features.

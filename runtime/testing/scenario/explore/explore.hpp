@@ -21,6 +21,7 @@ enum class family : std::uint8_t {
   liveness,      ///< `invent_liveness`: strict ones in which a fault stays, and service must go on
   crossings,     ///< `invent_crossing`: strict ones with any features of the read path together
   sites,         ///< `invent_sites`: a standby site is promoted, as planned or by force
+  truncations,   ///< `invent_truncation`: a failover undoes a change, and its master returns
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

@@ -12,6 +12,7 @@
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/log_comparison.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
+#include "runtime/testing/scenario/virtual/served_state.hpp"
 #include "runtime/testing/scenario/virtual/storage_look.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
@@ -445,6 +446,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   result.has_read_disks = true;
   for (const auto& broker : broker_names(story_))
     look_at_tier(broker, result);
+  for (const auto& broker : broker_names(story_))
+    compare_with_logs(cluster_, story_, master_of(broker), result);
   return result;
 }
 

@@ -1,0 +1,128 @@
+#include "runtime/testing/scenario/virtual/served_state.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "actors/broker/metadata_store/metadata_replay.hpp"
+#include "actors/broker/store/store_stalls.hpp"
+#include "actors/broker/store/store_view.hpp"
+#include "messages/admin.hpp"
+#include "messages/codec/record.hpp"
+#include "runtime/testing/scenario/virtual/log_contents.hpp"
+
+namespace cafmq::scenario {
+
+namespace {
+
+using shared_view = std::shared_ptr<const store_view>;
+
+std::string offset_name(const local_queue& queue, queue_offset offset) {
+  return "offset " + std::to_string(offset.value) + " of " + queue.topic.value + "/"
+         + std::to_string(queue.id.value);
+}
+
+/// Where the log says last that a topic is gone, or has become another one.
+std::map<topic_name, log_position> logged_deletions(const metadata_log& records) {
+  std::map<topic_name, log_position> deleted;
+  std::map<topic_name, wall_time_ms> created;
+  change_reader reader{records, {0}};
+  while (const auto change = reader.next()) {
+    const auto last = records.read(change->mark.end + -1).value_or(metadata_log::record{});
+    bool lists_all =
+      decode_metadata_part(last.body).value_or(metadata_part{}).snapshot == change->first;
+    for (const auto& entry : change->entries) {
+      const auto* topics = std::get_if<cafmq::topic_changes>(&entry);
+      if (topics == nullptr) continue;
+      for (const auto& topic : topics->removed)
+        deleted[topic] = change->position;
+      for (const auto& topic : topics->changed)
+        if (const auto former = std::exchange(created[topic.topic], topic.created);
+            former != 0 && former != topic.created)
+          deleted[topic.topic] = change->position;
+      if (!std::exchange(lists_all, false)) continue;
+      for (const auto& [topic, time] : created) // a snapshot lists all that are left
+        if (std::ranges::count(topics->changed, topic, &topic_config::topic) == 0)
+          deleted[topic] = change->position;
+    }
+  }
+  return deleted;
+}
+
+/// Where files can be lost, a topic may be recovered with its messages, and look like a new one.
+std::string queue_difference(const shared_view& view, store_directory& disk,
+                             bool may_recover_topics) {
+  auto deleted = logged_deletions(metadata_log_of(view, 0));
+  std::string difference;
+  const auto compare = [&](const record_view& record) {
+    const local_queue queue{{std::string{record.topic}}, record.queue};
+    const auto served = view->read_body(queue, record.offset);
+    const bool is_served = served && served->first == record.position;
+    const bool is_deleted = record.position < deleted[queue.topic];
+    if (!difference.empty() || is_served != is_deleted || (is_served && may_recover_topics)) return;
+    difference =
+      is_served ? "it serves " + offset_name(queue, record.offset) + ", which its log has deleted"
+                : "it cannot serve " + offset_name(queue, record.offset) + ", which its log has";
+  };
+  if (const auto segments = disk.files("commitlog"))
+    for (const auto& segment : *segments)
+      if (const auto file = disk.open("commitlog/" + segment.name))
+        for_each_record((*file)->view(), compare);
+  return view->damage().empty() ? difference : std::string{};
+}
+
+/// Only the master's log can say that a message has expired.
+std::string expiry_difference(const store_view& own, const store_view& master, const story& of) {
+  for (const auto& queue : master.queues()) {
+    if (outlives_segments(queue.topic) || is_compacted(of, queue.topic.value)) continue;
+    if (const auto first = master.offsets(queue).min;
+        master.read_body(queue, first) && !own.read_body(queue, first))
+      return "it has deleted " + offset_name(queue, first) + ", which has not expired";
+  }
+  return {};
+}
+
+std::string metadata_difference(simulation::simulated_cluster& cluster,
+                                const std::string& replica) {
+  const auto topics =
+    cluster.system.ask<topic_configs>(cluster.broker(replica), get_topic_configs{});
+  const auto groups =
+    cluster.system.ask<all_progress>(cluster.metadata_store(replica), get_all_progress{});
+  const auto logged = replay(metadata_log_of(cluster.stored(replica), 0), {});
+  if (!logged || !logged->is_complete || !groups) return {};
+  const auto& tables = logged->tables;
+  if (topics) // a learner does not list them
+    for (const auto& topic : topics->topics)
+      if (const auto found = tables.topics().find(topic.topic);
+          topic.topic.value != auto_create_topic_key
+          && (found == tables.topics().end() || found->second != topic))
+        return "its topic " + topic.topic.value + " is not the one of its log";
+  for (const auto& group : groups->groups)
+    for (const auto& own : group.offsets)
+      if (own.offset != tables.offset_of(group.group, own.queue).offset)
+        return "group " + group.group.value + " is at " + offset_name(own.queue, own.offset)
+               + ", but not in its log";
+  return {};
+}
+
+} // namespace
+
+void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
+                       const std::string& master, last_look& result) {
+  if (!result.is_quiet || master.empty()) return;
+  const bool may_lose_files =
+    has_step(of, {deed::delete_file, deed::empty_file, deed::truncate_file, deed::revert_file,
+                  deed::damage_disk, deed::tear_disk, deed::fill_disk});
+  for (const auto& replica : replicas_of(of, master)) {
+    const auto view = cluster.runs(replica) ? cluster.stored(replica) : nullptr;
+    if (!view) continue;
+    auto difference =
+      queue_difference(view, cluster.disk(replica), may_lose_files || !of.is_strict);
+    const bool follows = replica != master && view->is_copy();
+    if (difference.empty() && follows) difference = metadata_difference(cluster, replica);
+    if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
+      difference = expiry_difference(*view, *cluster.stored(master), of);
+    if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
+  }
+}
+
+} // namespace cafmq::scenario
