@@ -18,6 +18,9 @@ bool is_same_write(const record_view& stored, const record_view& sent) {
   if (planted(bug::deduplicate_by_id)) return agree(property::unique_key);
   if (!find_property(sent.properties, moved_from_property).empty() && !agree(moved_from_property))
     return false;
+  if (const auto one = release_origin(stored.properties), other = release_origin(sent.properties);
+      !one.empty() && !other.empty() && one != other)
+    return false;
   return stored.born_timestamp == sent.born_timestamp && stored.flag == sent.flag
          && stored.reconsume_times == sent.reconsume_times && agree(property::unique_key)
          && agree(property::tags) && agree(property::keys) && stored.body == sent.body

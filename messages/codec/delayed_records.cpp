@@ -7,6 +7,7 @@
 
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
+#include "messages/names.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -229,7 +230,8 @@ std::optional<std::vector<std::uint8_t>> recall_in(const record_view& message, w
 namespace {
 
 template <class Drops>
-std::optional<due_message> in_own_queue(const record_view& waited, Drops drops) {
+std::optional<due_message> in_own_queue(const record_view& waited, Drops drops,
+                                        std::optional<std::int64_t> origin = {}) {
   const auto topic = find_property(waited.properties, real_topic);
   const auto queue = find_property(waited.properties, real_queue);
   if (topic.empty() || queue.empty()) return std::nullopt;
@@ -239,7 +241,11 @@ std::optional<due_message> in_own_queue(const record_view& waited, Drops drops) 
     std::from_chars(queue.data(), queue.data() + queue.size(), result.own.id.value);
   if (problem != std::errc{} || end != queue.data() + queue.size() || result.own.id.value < 0)
     return std::nullopt;
-  const auto properties = properties_without(waited.properties, drops);
+  auto properties = properties_without(waited.properties, drops);
+  if (const auto unmarked = properties.size(); origin && !is_retry_topic(result.own.topic)) {
+    append_property(properties, first_half, std::to_string(*origin));
+    if (properties.size() > properties_bytes_max) properties.resize(unmarked);
+  }
   auto plain = waited; // what a transaction has committed is a message like others
   if (plain.transaction_type() == sys_flag::transaction_commit)
     plain.sys_flag &= ~sys_flag::transaction_mask;
@@ -276,11 +282,17 @@ std::optional<due_message> bring_back(const record_view& waited) {
 std::optional<due_message> for_consumers(const record_view& waited) {
   const bool had_level = waited.topic == schedule_topic;
   const bool had_time = waited.topic == timer_topic;
-  return in_own_queue(waited, [=](std::string_view name) {
-    if (name == moved_from_property) return true;
+  const auto drops = [=](std::string_view name) {
+    if (name == moved_from_property || name == first_half) return true;
     if (had_level) return name.starts_with(property::timer_prefix);
-    return !had_time && (name == first_half || names_own_queue(name));
-  });
+    return !had_time && names_own_queue(name);
+  };
+  return in_own_queue(waited, drops,
+                      had_level || had_time ? waited.position.value : facts_of(waited).first.value);
+}
+
+std::string_view release_origin(std::string_view properties) {
+  return find_property(properties, first_half);
 }
 
 due_message as_timer(const record_view& waiting, wall_time_ms due) {

@@ -92,6 +92,11 @@ std::optional<due_message> bring_back(const record_view& waited);
 /// deliver it. The store takes such a draft only from its own broker.
 std::optional<due_message> for_consumers(const record_view& waited);
 
+/// Tells equal messages of `for_consumers` apart: the log position of the delayed record, or the
+/// offset of the first half message. It is in a system property that all releases and proxies hide.
+/// Empty for retries, where there was no room, and for what earlier releases have delivered.
+std::string_view release_origin(std::string_view properties);
+
 /// Names the record that a drain has moved. A message can come to a broker more than once, and
 /// only the same move counts as a repetition.
 inline constexpr std::string_view moved_from_property = "DRAIN_SOURCE";

@@ -46,6 +46,21 @@ TEST_CASE("delays: equal timers that a new master has accepted are all delivered
   CHECK(s.bodies().count("same") == 3);
 }
 
+TEST_CASE("T2: equal delayed messages are each delivered once, also by the next master") {
+  for (const auto by : {property::delay, property::delay_seconds}) {
+    consuming_stage s;
+    s.consume("m1", group("billing"), orders());
+    for (int i = 0; i < 3; ++i)
+      s.send_delayed("orders", 1, "same", "2", by);
+    for (int i = 0; i < 2; ++i) {
+      s.kill_broker("broker-a");
+      s.start_broker();
+      s.pass(20s);
+      CHECK(s.bodies().count("same") == 3);
+    }
+  }
+}
+
 using way_to_end = void (virtual_cluster::*)(const std::string&);
 
 /// Whether each of 300 messages comes once, though the broker ends again and again: some were

@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
+#include "actors/broker/store/store_view.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
-#include "actors/broker/store/store_view.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::quorum_test {
@@ -110,7 +110,8 @@ TEST_CASE("a deletion that a cut-off master cannot confirm takes no message") {
   three_replicas s;
   for (const auto* slave : {"2", "3"})
     s.cut("1", slave);
-  CHECK(code_of(s.within<topic_deleted>(10s, delete_topic{{"orders"}}).error()) == errc::outcome_unknown);
+  CHECK(code_of(s.within<topic_deleted>(10s, delete_topic{{"orders"}}).error())
+        == errc::outcome_unknown);
   REQUIRE(s.master() != "1");
   CHECK(s.stored("1")->deletions().log_ends.empty());
   for (const auto* slave : {"2", "3"})
@@ -147,7 +148,8 @@ TEST_CASE("a timer that is due while a deletion waits does not bring its topic b
   for (const auto* slave : {"2", "3"})
     s.freeze(slave, false);
   s.system.advance(5s);
-  CHECK(code_of(s.within<topic_configs>(1ms, get_topic_configs{{"orders"}}).error()) == errc::topic_not_exist);
+  CHECK(code_of(s.within<topic_configs>(1ms, get_topic_configs{{"orders"}}).error())
+        == errc::topic_not_exist);
 }
 
 TEST_CASE("D30: one slave alone is not elected while the other may have more") {

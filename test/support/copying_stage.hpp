@@ -34,8 +34,8 @@ struct copying_stage : stage {
     how.epochs = other.log.epochs;
     how.deletions = other.deletions;
     how.is_anew = plan.next == copy_plan::how::begin_anew;
-how.begin = other.log.begin;
-      how.queue_starts = other.queue_starts;
+    how.begin = other.log.begin;
+    how.queue_starts = other.queue_starts;
     const auto begun = store->begin_copy(how);
     if (!begun) FAIL(sentence(begun.error()));
     return plan.next;

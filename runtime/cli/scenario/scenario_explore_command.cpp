@@ -394,7 +394,8 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
       [options, families](const std::string& name) { options->family = families.at(name); },
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
       "that accept no loss, those strict ones that check liveness or that cross the features of "
-      "the read path, or ones with gRPC clients, lanes, two sites or undone changes; default: the seed chooses "
+      "the read path, or ones with gRPC clients, lanes, two sites or undone changes; default: the "
+      "seed chooses "
       "short or long-running")
     ->check(CLI::IsMember(families));
   command->add_flag(

@@ -1,6 +1,7 @@
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "config/planted_bug.hpp"
@@ -45,12 +46,13 @@ std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
   return std::chrono::milliseconds{std::max<wall_time_ms>(0, due_time(first.record, now) - now)};
 }
 
-bool waiting_level::was_delivered(const record_view& record, wall_time_ms due) const {
-  // Unless the clock was set back, only a drain passes a message that is far from due.
-  const bool was_moved = record.store_timestamp <= began_ && due > began_ + looked_back_for;
+/// The progress is in the log behind the deliveries that it counts. Only a master before release
+/// 1.2 can have replicated it ahead of the last ones.
+bool waiting_level::was_delivered(const record_view& record) const {
+  const auto due = record.store_timestamp + delay_.count();
   // The delivery of a retained record may have left the log, too, and could not be found again.
   return record.offset < known_
-         && (due < began_ - looked_back_for || was_moved || record.position < log_begin_);
+         && (std::abs(due - began_) > looked_back_for || record.position < log_begin_);
 }
 
 std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t bytes_max,
@@ -64,10 +66,10 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     }
     const auto& record = first.record;
     const auto due = due_time(record, now);
-    if (due > now && !moves) return batches.take();
+    if (due > now && !moves && !was_delivered(record)) return batches.take();
     rest_ = rest_.subspan(static_cast<std::size_t>(first.size));
     taken_ = std::max(taken_, record.offset + 1);
-    if (was_delivered(record, due)) continue;
+    if (was_delivered(record)) continue;
     auto message = for_consumers(record);
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
     const bool may_be_there = record.store_timestamp + delay_.count() <= began_ + looked_back_for

@@ -40,7 +40,7 @@ public:
 
 private:
   wall_time_ms due_time(const record_view& record, wall_time_ms now);
-  bool was_delivered(const record_view& record, wall_time_ms due) const;
+  bool was_delivered(const record_view& record) const;
 
   std::chrono::milliseconds delay_;
   queue_offset known_; ///< everything before was delivered, as far as is known

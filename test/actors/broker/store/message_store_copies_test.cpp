@@ -4,8 +4,8 @@
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "messages/codec/crc32.hpp"
-#include "support/faulty_directory.hpp"
 #include "support/copying_stage.hpp"
+#include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
 namespace message_store_copies_test {

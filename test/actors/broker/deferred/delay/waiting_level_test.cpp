@@ -144,7 +144,7 @@ TEST_CASE(
   level.take(queue.pulled());
   CHECK(level.wait(start) == 10min);
   const auto batches = level.take_due(start + 600'000, 1'000'000, {});
-  REQUIRE(batches.size() == 30);
+  REQUIRE(batches.size() == 10); // the progress counts the others
   CHECK(std::ranges::all_of(batches, &due_batch::may_be_there));
   CHECK(batches.back().not_before == log_position{2'900});
 }
