@@ -43,8 +43,9 @@ struct duty_desk {
   std::deque<change> changes; ///< the first is under way
   std::vector<copy> copies;   ///< came while groups had their own progress here
   std::optional<caf::actor_clock::time_point> groups_ended;
-  tunnel_host_handle tunnel_host; ///< null until it has started
-  bool was_forced = false;        ///< since its start, as a master without controllers
+  std::optional<caf::actor_clock::time_point> lapse_noticed; ///< of the lease
+  tunnel_host_handle tunnel_host;                            ///< null until it has started
+  bool was_forced = false; ///< since its start, as a master without controllers
 };
 
 namespace {
@@ -71,6 +72,13 @@ bool keeps_progress(pointer self) {
   const auto& desk = *self->state.duty;
   return desk.leads_groups
          || (desk.groups_ended && self->clock().now() - *desk.groups_ended < progress_kept_for);
+}
+
+void watch_lease(pointer self) {
+  auto& noticed = self->state.duty->lapse_noticed;
+  const auto& lease = self->state.parts.lease;
+  const auto now = self->clock().now();
+  noticed = lease && lease->has_lapsed(now) ? std::optional{noticed.value_or(now)} : std::nullopt;
 }
 
 void begin_change(pointer self);
@@ -248,6 +256,7 @@ void end_duty(pointer self, const caf::error& why) {
 
 void tend_duty(pointer self) {
   auto& desk = *self->state.duty;
+  watch_lease(self);
   expire_held_sends(self, not_the_master(self->state));
   if (keeps_progress(self)) return;
   for (auto& one : std::exchange(desk.copies, {}))
@@ -273,6 +282,16 @@ caf::error check_duty(const state& broker, service wanted) {
     may = may || duty == broker_duty::pausing || duty == broker_duty::acting
           || (duty == broker_duty::following && broker.config.slave_read_enable);
   return may ? caf::error{} : not_the_master(broker);
+}
+
+caf::error check_lease(pointer self) {
+  constexpr std::chrono::seconds successor_known_within{1};
+  watch_lease(self);
+  const auto noticed = self->state.duty->lapse_noticed;
+  if (duty_of(self->state) != broker_duty::leading || !noticed
+      || self->clock().now() - *noticed > successor_known_within)
+    return {};
+  return make_error(errc::is_slave, "this broker may no longer be the master; try again");
 }
 
 caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted) {

@@ -28,6 +28,9 @@ std::int64_t reign_of(const state& broker);
 bool has_keeper(const state& broker);
 /// Error: is_slave, where the broker does not do this now.
 caf::error check_duty(const state& broker, service wanted);
+/// Error: is_slave, just after a master has found its lease expired, because one that was frozen is
+/// about to hear of its successor. Later, consumers go on, as the controllers may be down.
+caf::error check_lease(pointer self);
 
 caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted);
 caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request);

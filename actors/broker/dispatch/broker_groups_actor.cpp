@@ -211,6 +211,7 @@ caf::result<group_updated> take_group_configuration(pointer self, const configur
 }
 
 caf::result<popped_settled> take_settling(pointer self, settle_popped& request) {
+  if (auto refused = check_lease(self)) return refused;
   const auto& broker = self->state;
   const auto* settings = settings_of(broker, request.group);
   if (settings == nullptr) return no_group(broker, request.group);
