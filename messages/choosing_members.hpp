@@ -39,10 +39,12 @@ struct group_moved {
 struct claim_queue {
   client_id client;
   local_queue queue;
-  queue_offset from = no_offset; ///< where a push consumer pulls
+  queue_offset from = no_offset; ///< where the consumer pulls
   /// The client has `from` from before its connection, so perhaps from an earlier topic or log.
   bool is_carried = false;
   bool is_start = false; ///< `from` is 0, or the broker has just named it as a place to begin
+  bool is_push = true;
+  std::int64_t log_epoch = 0; ///< in which its previous pull has ended at `from`; 0: none has
 };
 struct queue_claimed {
   bool is_granted = false;            ///< false: ask again

@@ -20,6 +20,8 @@ void client_queues::granted(const group_name& group, const local_queue& queue, t
   auto& used = used_[{group, queue}];
   used.claimed = used.pulled = now;
   unchecked_.erase({group, queue});
+  fetched_.erase({group, queue});
+  sought_.erase(queue);
 }
 
 void client_queues::doubt(const group_name& group) {
@@ -44,10 +46,14 @@ client_queues::take_unused(const group_name& group, time_point now,
 void client_queues::forget(const group_name& group) {
   std::erase_if(used_, [&](const auto& one) { return one.first.first == group; });
   std::erase_if(pulled_, [&](const auto& one) { return one.first.first == group; });
+  std::erase_if(fetched_, [&](const auto& one) { return one.first.first == group; });
+  std::erase_if(rewound_, [&](const auto& one) { return one.first == group; });
   std::erase_if(unchecked_, [&](const auto& one) { return one.first.first == group; });
 }
 
 void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
+  if (committed.offset.value > 0 && fetched_.size() < client_topics_max)
+    fetched_[{group, committed.queue}] = committed.offset;
   const auto moved = moved_.find({group, committed.queue});
   if (moved == moved_.end()) return;
   moved->second = committed.offset;
@@ -72,6 +78,10 @@ void client_queues::offer(const queue_position& start) {
   if (start.offset.value > 0) offered_[start.queue] = start.offset;
 }
 
+void client_queues::note_seek(const local_queue& queue) {
+  if (sought_.size() < client_topics_max) sought_.insert(queue);
+}
+
 client_queues::origin client_queues::note_origin(const group_name& group, const local_queue& queue,
                                                  queue_offset from) {
   const group_queue place{group, queue};
@@ -81,7 +91,9 @@ client_queues::origin client_queues::note_origin(const group_name& group, const 
     return earlier == unchecked_.end() ? origin::checked : earlier->second;
   }
   const auto offered = offered_.find(queue);
-  const bool is_start = from.value <= 0 || (offered != offered_.end() && offered->second == from);
+  const auto fetched = fetched_.find(place);
+  const bool is_start = from.value <= 0 || (fetched != fetched_.end() && fetched->second == from)
+                        || (offered != offered_.end() && offered->second == from);
   return unchecked_[place] = is_start ? origin::start : origin::carried;
 }
 
@@ -101,6 +113,13 @@ std::optional<queue_offset> client_queues::redirect(const group_name& group,
   if (moved->second != from) return moved->second;
   moved_.erase(moved);
   return std::nullopt;
+}
+
+bool client_queues::may_commit(const group_name& group, const queue_position& position) {
+  if (redirect(group, position.queue, position.offset)) return false;
+  if (rewound_.empty() || !rewound_.contains({group, position.queue})) return true;
+  const auto last = pulled_.find({group, position.queue});
+  return last != pulled_.end() && position.offset <= last->second.first;
 }
 
 bool client_queues::may_commit_again(const group_name& group, const queue_position& position,

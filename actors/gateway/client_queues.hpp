@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -51,8 +52,12 @@ public:
   /// Where a client has to go on that pulls from another place.
   std::optional<queue_offset> redirect(const group_name& group, const local_queue& queue,
                                        queue_offset from);
-  bool may_commit(const group_name& group, const queue_position& position) {
-    return !redirect(group, position.queue, position.offset);
+  bool may_commit(const group_name& group, const queue_position& position);
+  /// Its position was of an earlier log or topic. A pull consumer goes on committing that until it
+  /// has polled new messages, so from now on it can commit only what it has pulled.
+  void note_rewind(const group_name& group, const queue_position& to) {
+    rewound_.emplace(group, to.queue);
+    pulled(group, to);
   }
   /// Whether the group is to hear of what came with a pull. `is_passed_on`: a proxy or former
   /// master has sent it, so the first one may have waited elsewhere while the client committed
@@ -71,7 +76,13 @@ public:
                            queue_offset from) const;
   /// The client asked for the end of the queue or for the offset of a time, and may begin there.
   void offer(const queue_position& start);
-  /// Where a push consumer has its position from.
+  /// The client asked where the queue begins, as a pull consumer does before it seeks.
+  void note_seek(const local_queue& queue);
+  /// Whether the position of a pull consumer is its program's choice.
+  bool has_chosen(const group_name& group, const local_queue& queue) const {
+    return sought_.contains(queue) || used_.contains({group, queue});
+  }
+  /// Where a consumer has its position from.
   enum class origin : std::uint8_t {
     checked, ///< its group has heard of it
     start,   ///< offset 0, or an offered one
@@ -95,6 +106,9 @@ private:
   std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
   std::map<local_queue, queue_offset> offered_;
   std::map<group_queue, origin> unchecked_;
+  std::map<group_queue, queue_offset> fetched_;
+  std::set<group_queue> rewound_;
+  std::set<local_queue> sought_;
 };
 
 } // namespace cafmq::gateway

@@ -113,6 +113,15 @@ json entry_of(const log_expiry& entry) {
 
 json entry_of(const log_identity& entry) { return json::array({"identity", entry.id}); }
 
+json entry_of(const cut_changes& entry) {
+  const auto cut = [](const log_cut& one) { return json::array({one.epoch, one.time}); };
+  const auto reader = [](const checked_reader& one) {
+    return json::array({one.queue.topic.value, one.queue.id.value, one.group.value,
+                        one.client.value, one.is_broadcasting, one.cut_epoch, one.deletion.value});
+  };
+  return json::array({"cuts", rows_of(entry.cuts, cut), rows_of(entry.readers, reader)});
+}
+
 // The readers throw at anything malformed, and `decode_metadata_change` catches.
 
 template <class Number = std::int64_t>
@@ -209,6 +218,13 @@ log_expiry expiry_in(const json& entry) {
   return result;
 }
 
+log_cut cut_in(const json& row) { return {number_of(row.at(0)), number_of(row.at(1))}; }
+
+checked_reader reader_in(const json& row) {
+  return {{text_at(row, 2)},     queue_in(row),        {text_at(row, 3)},
+          row.at(4).get<bool>(), number_of(row.at(5)), {number_of(row.at(6))}};
+}
+
 std::optional<metadata_entry> read_entry(const json& entry) {
   const auto kind = text_at(entry, 0);
   if (kind == "topics")
@@ -229,6 +245,8 @@ std::optional<metadata_entry> read_entry(const json& entry) {
   if (kind == "settings")
     return shared_settings{entry.at(1).get<std::map<std::string, std::string>>()};
   if (kind == "expiry") return expiry_in(entry);
+  if (kind == "cuts")
+    return cut_changes{read_rows(entry.at(1), cut_in), read_rows(entry.at(2), reader_in)};
   if (kind == "identity") return log_identity{text_at(entry, 1)};
   return std::nullopt;
 }

@@ -74,9 +74,36 @@ struct log_identity {
   bool operator==(const log_identity&) const = default;
 };
 
+/// The master of this log epoch may lack records that consumers have read, and reuse their offsets.
+struct log_cut {
+  std::int64_t epoch = 0;
+  wall_time_ms time = 0;
+
+  bool operator==(const log_cut&) const = default;
+};
+
+/// A remoting consumer whose position in a queue is known to be from after these events.
+struct checked_reader {
+  group_name group;
+  local_queue queue;
+  client_id client;
+  bool is_broadcasting = false;
+  std::int64_t cut_epoch = 0;
+  log_position deletion{}; ///< of an earlier topic of that name
+
+  bool operator==(const checked_reader&) const = default;
+};
+
+struct cut_changes {
+  std::vector<log_cut> cuts{};
+  std::vector<checked_reader> readers{};
+
+  bool operator==(const cut_changes&) const = default;
+};
+
 using metadata_entry =
   std::variant<topic_changes, group_changes, save_offsets, forget_offsets, pop_changes, save_owners,
-               shared_settings, log_expiry, log_identity>;
+               shared_settings, log_expiry, log_identity, cut_changes>;
 using metadata_change = std::vector<metadata_entry>;
 
 std::string encode_metadata_change(const metadata_change& change);

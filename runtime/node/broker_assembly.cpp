@@ -38,6 +38,7 @@
 #include "actors/support/log.hpp"
 #include "config/tier_options.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/node/group_cuts.hpp"
 #include "runtime/node/store_opening.hpp"
 
 namespace cafmq {
@@ -91,10 +92,10 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
 /// Remembers in `owned` whom it has started.
 auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const log_past& past, const broker_parts& of, const read_budgets& reads,
+                 const std::shared_ptr<shared_cuts>& cuts,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters,
-          takeover = of.lossy_takeover](caf::actor_system& in, group_progress stored,
-                                        const group_host_handle& host_of) {
+  return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters](
+           caf::actor_system& in, group_progress stored, const group_host_handle& host_of) {
     const auto given = [counters, group = stored.group](const local_queue& queue) {
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->given(group, queue.id) : queue_offset{};
@@ -113,9 +114,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
        [view](const local_queue& queue) { return view->offsets(queue); }, clock, past,
        std::move(stored.owners), std::move(stored.popped), given,
        [view](const local_queue& queue) { return view->retention(queue); },
-       [counters](const topic_name& topic) { return counters->read_queues.of(topic); }, *takeover,
-       [view](const topic_name& topic) { return view->deletions().log_ends.contains(topic.value); },
-       reads,
+       [counters](const topic_name& topic) { return counters->read_queues.of(topic); },
+       cuts_of(stored.group, *cuts, view, metadata, clock), reads,
        [view](const local_queue& queue) {
          return view->search(queue, earliest_local_time, time_boundary::lower);
        },
@@ -414,13 +414,13 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
      ports.clock,
      ports.configured->broker.min_in_sync_replicas});
   parts.identity = loaded.identity;
-  parts.lossy_takeover = std::make_shared<std::optional<wall_time_ms>>();
   parts.topics_version = loaded.tables.topics_version();
   parts.topics = loaded.tables.topics();
   parts.groups = loaded.tables.groups();
   parts.make_queue =
     queue_maker(config, view, parts, ports.disk_home, readers_, ports.reads.responses);
-  parts.make_consumer_group = group_maker(config, view, past, parts, ports.reads, owned_);
+  parts.make_consumer_group =
+    group_maker(config, view, past, parts, ports.reads, loaded.cuts, owned_);
   parts.make_group_reader = spawn_group_reader;
   parts.make_lag_monitor = lag_monitor_maker(view, parts, owned_);
   add_stored_queues(view, parts);

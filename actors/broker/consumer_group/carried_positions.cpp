@@ -1,70 +1,115 @@
 #include "actors/broker/consumer_group/carried_positions.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <cstdlib>
 #include <utility>
 
+#include "actors/rules/name_rules.hpp"
 #include "actors/rules/start_position.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
 
-carried_positions::carried_positions(queue_facts facts, const std::vector<queue_owner>& saved)
-    : facts_(std::move(facts)), restarted_(saved) {}
-
-bool carried_positions::doubts_positions() const {
-  constexpr std::size_t resumed_max = 10'000; // clients of an earlier master come first
-  return facts_.lossy_takeover && resumed_.size() < resumed_max
-         && !planted(bug::trust_carried_offsets);
+carried_positions::carried_positions(group_name group, queue_facts facts,
+                                     std::vector<queue_owner> owners)
+    : group_(std::move(group)), facts_(std::move(facts)), former_readers_(std::move(owners)) {
+  if (!planted(bug::trust_carried_offsets)) table_.apply(std::exchange(facts_.cuts.known, {}));
 }
 
-std::optional<std::vector<queue_position>>
-carried_positions::join(const join_consumer_group& joined, const offset_table& offsets) {
-  if (!doubts_positions() || !resumed_.insert(joined.client).second || !joined.is_push_client
-      || joined.model != message_model::clustering)
-    return std::nullopt;
-  auto positions = offsets.positions();
-  // The group's first commit may be lost, too. It began at the start, as it would now.
-  for (const auto& one : joined.subscriptions)
-    for (local_queue queue{one.topic, {}}; queue.id.value < facts_.read_queues(one.topic);
-         ++queue.id.value)
-      if (offsets.find(queue).offset == no_offset
-          && (joined.from == consume_from::first_offset
-              || is_young_queue(facts_.first_local(queue))))
-        positions.push_back({queue, facts_.bounds(queue).min});
-  return positions;
+checked_reader carried_positions::current(const local_queue& queue, const client_id& client,
+                                          bool is_broadcasting) const {
+  const auto& cuts = table_.cuts();
+  return {group_,
+          queue,
+          client,
+          is_broadcasting,
+          cuts.empty() ? 0 : cuts.back().epoch,
+          facts_.cuts.deletion(queue.topic)};
 }
 
-queue_offset carried_positions::check_claim(const claim_queue& wanted, queue_offset stored) const {
-  if (!wanted.is_carried || !facts_.was_deleted(wanted.queue.topic)) return no_offset;
-  stored = std::max(stored, queue_offset{0});
-  return stored < wanted.from ? stored : no_offset;
+const checked_reader* carried_positions::own_entry(const checked_reader& reader) const {
+  const auto* known = table_.find(reader);
+  return known != nullptr && known->client == reader.client ? known : nullptr;
 }
 
-queue_offset carried_positions::check_broadcast_claim(const claim_queue& wanted) {
-  const auto& [queue, client] = std::tie(wanted.queue, wanted.client);
-  if (facts_.was_deleted(queue.topic)) {
-    if (wanted.is_start) restarted_.add(queue, client);
-    if (wanted.is_carried && !restarted_.contains(queue, client)) return {0};
+std::optional<carried_positions::missed_events>
+carried_positions::missed(const checked_reader& reader, const checked_reader* known) const {
+  if (is_tools_group(group_)) return std::nullopt;
+  std::optional<missed_events> result;
+  for (const auto& cut : table_.cuts()) {
+    if (known != nullptr && cut.epoch <= known->cut_epoch) continue;
+    if (facts_.cuts.has_expired(reader.queue, cut)) continue;
+    // Epoch 0 would mean an unknown one.
+    const auto kept =
+      cut.epoch > 1 ? facts_.past.settle(reader.queue, {INT64_MAX}, cut.epoch - 1) : queue_offset{};
+    result = {kept, true};
+    break;
   }
-  if (!doubts_positions()) return no_offset;
-  const auto kept = facts_.past.settle(queue, wanted.from, facts_.past.epoch() - 1);
-  if (wanted.is_carried && kept < wanted.from && !resumed_readers_.contains(queue, client))
-    return kept;
-  resumed_readers_.add(queue, client);
+  if (reader.deletion > (known != nullptr ? known->deletion : log_position{}))
+    result = {{0}, result.has_value()};
+  return result;
+}
+
+void carried_positions::save(const checked_reader& reader) {
+  before_unchecked_.erase(reader.queue);
+  if (table_.apply({{}, {reader}})) facts_.cuts.save(reader);
+}
+
+queue_offset carried_positions::check_claim(const claim_queue& wanted, queue_offset stored) {
+  const auto reader = current(wanted.queue, wanted.client, false);
+  // A group that commits nothing keeps one position elsewhere, whichever process reads it.
+  const auto events = missed(reader, stored == no_offset && !wanted.is_push ? table_.find(reader)
+                                                                            : own_entry(reader));
+  if (!events) return no_offset;
+  if (const auto before = before_unchecked_.find(wanted.queue); before != before_unchecked_.end())
+    stored = std::min(stored, before->second);
+  auto limit = std::max(stored, events->kept);
+  if (wanted.is_push && stored != no_offset)
+    limit = stored;
+  else if (wanted.is_push) // its first commit may be lost, too
+    limit =
+      is_young_queue(facts_.first_local(wanted.queue)) ? facts_.bounds(wanted.queue).min : limit;
+  // A connection can outlast the cut.
+  const bool has_pulled_before = wanted.is_push && events->has_cut && wanted.log_epoch != 0
+                                 && wanted.log_epoch < reader.cut_epoch;
+  if ((wanted.is_carried || has_pulled_before) && wanted.from > limit) return limit;
+  save(reader);
   return no_offset;
 }
 
-bool carried_positions::may_be_of_former_topic(const client_id& client,
-                                               const queue_position& committed) const {
-  return !client.value.empty() && committed.offset.value > 0 && committed.history.topic_created == 0
-         && facts_.was_deleted(committed.queue.topic);
+queue_offset carried_positions::check_broadcast_claim(const claim_queue& wanted) {
+  const auto reader = current(wanted.queue, wanted.client, true);
+  if (reader.deletion.value > 0
+      && std::erase(former_readers_, queue_owner{wanted.queue, wanted.client}) > 0
+      && own_entry(reader) == nullptr)
+    save({group_, wanted.queue, wanted.client, true, 0, reader.deletion});
+  const auto events = missed(reader, own_entry(reader));
+  if (!events) return no_offset;
+  if (wanted.is_carried && wanted.from > events->kept) return events->kept;
+  save(reader);
+  return no_offset;
 }
 
-bool carried_positions::may_be_of_former_log(const client_id& client) const {
-  return doubts_positions() && !resumed_.contains(client)
-         && (!client.value.empty()
-             || facts_.clock() - facts_.lossy_takeover.value_or(0) <= anonymous_commit_window);
+bool carried_positions::admit_commit(const client_id& client, bool is_push,
+                                     const queue_position& position, queue_offset stored) {
+  // The session names the topic's creation only for a position that it has served itself.
+  const bool was_served = position.history.topic_created != 0;
+  if (position.offset.value <= 0 || (was_served && table_.cuts().empty())) return true;
+  const auto reader = current(position.queue, client, false);
+  const auto events = missed(reader, own_entry(reader));
+  if (!events || (was_served && !events->has_cut)) return true;
+  if (is_push && !client.value.empty()) return false;
+  if (!is_push && position.offset <= events->kept) return true;
+  if (events->has_cut
+      && std::abs(facts_.clock() - table_.cuts().back().time) <= anonymous_commit_window)
+    return false;
+  before_unchecked_.emplace(position.queue, stored);
+  return true;
+}
+
+void carried_positions::forget(const topic_name& topic) {
+  std::erase_if(former_readers_, [&](const auto& one) { return one.queue.topic == topic; });
+  std::erase_if(before_unchecked_, [&](const auto& one) { return one.first.topic == topic; });
 }
 
 } // namespace cafmq

@@ -1,50 +1,58 @@
 #pragma once
 
+#include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
-#include "actors/broker/consumer_group/broadcast_readers.hpp"
-#include "actors/broker/consumer_group/offset_table.hpp"
 #include "actors/broker/consumer_group/queue_facts.hpp"
+#include "actors/broker/cut_table.hpp"
 #include "messages/choosing_members.hpp"
 
 namespace cafmq {
 
-/// Checks the positions that remoting consumers bring from an earlier master or an earlier topic.
+/// Checks the positions that remoting consumers bring from before a lossy cut of the log, or from
+/// an earlier topic. Other messages may have those offsets now (decision 0043).
 ///
-/// D27: after a lossy takeover, a push consumer may be past messages whose retries are lost, or at
-/// offsets that other messages have now. The stored offsets never are.
+/// D27: a push consumer may also be past messages whose retries are lost. Stored offsets never are.
 class carried_positions {
 public:
   /// For this long after a takeover, a commit without a heartbeat before it may be a consumer's.
   static constexpr wall_time_ms anonymous_commit_window = 120'000;
 
   carried_positions() = default;
-  carried_positions(queue_facts facts, const std::vector<queue_owner>& saved);
+  /// `owners`: where release 1.3 has saved the broadcasting readers of a recreated topic.
+  carried_positions(group_name group, queue_facts facts, std::vector<queue_owner> owners);
 
-  /// Where the client has to continue, the first time that it joins after a lossy takeover.
-  std::optional<std::vector<queue_position>> join(const join_consumer_group& joined,
-                                                  const offset_table& offsets);
-  /// `queue_claimed::resume_at`. In a recreated topic, a carried position may be of the former one.
-  queue_offset check_claim(const claim_queue& wanted, queue_offset stored) const;
-  /// The same for a broadcasting member, which has no stored offset: it is moved back once per
-  /// recreation, and once per lossy takeover.
+  /// `queue_claimed::resume_at`. A reader that need not go back is saved as checked.
+  queue_offset check_claim(const claim_queue& wanted, queue_offset stored);
   queue_offset check_broadcast_claim(const claim_queue& wanted);
 
-  bool may_be_of_former_topic(const client_id& client, const queue_position& committed) const;
-  bool may_be_of_former_log(const client_id& client) const;
+  /// For a commit beyond `stored`. A push consumer has to pull first. Others may be tools, which
+  /// never do, so after a while theirs count, until a reader turns out to carry its position.
+  bool admit_commit(const client_id& client, bool is_push, const queue_position& position,
+                    queue_offset stored);
 
-  /// The broadcasting members that have begun in a recreated topic. They are saved as its owners.
-  broadcast_readers& restarted() { return restarted_; }
+  void forget(const topic_name& topic);
 
 private:
-  bool doubts_positions() const;
+  /// What a reader has not been checked for.
+  struct missed_events {
+    queue_offset kept; ///< the offsets before it are not reused
+    bool has_cut = false;
+  };
 
+  checked_reader current(const local_queue& queue, const client_id& client,
+                         bool is_broadcasting) const;
+  std::optional<missed_events> missed(const checked_reader& reader,
+                                      const checked_reader* known) const;
+  const checked_reader* own_entry(const checked_reader& reader) const;
+  void save(const checked_reader& reader);
+
+  group_name group_;
   queue_facts facts_;
-  std::set<client_id> resumed_;       ///< since a lossy takeover
-  broadcast_readers resumed_readers_; ///< likewise
-  broadcast_readers restarted_;
+  cut_table table_;
+  std::vector<queue_owner> former_readers_;
+  std::map<local_queue, queue_offset> before_unchecked_; ///< the stored offset, before such commits
 };
 
 } // namespace cafmq

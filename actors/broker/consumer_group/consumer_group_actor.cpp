@@ -218,11 +218,9 @@ queue_facts queue_facts_of(const consumer_group_parts& parts) {
     const auto min = bounds(queue).min;
     return min.value <= 0 && search ? search(queue) : min;
   };
-  queue_facts facts{parts.bounds,      first_local, parts.first_read, parts.read_queues,
-                    parts.was_deleted, parts.clock, parts.past,       parts.lossy_takeover};
+  queue_facts facts{parts.bounds, first_local, parts.first_read,
+                    parts.clock,  parts.past,  parts.cuts};
   if (!facts.first_read) facts.first_read = [](const local_queue&) { return queue_offset{0}; };
-  if (!facts.read_queues) facts.read_queues = [](const topic_name&) { return 0; };
-  if (!facts.was_deleted) facts.was_deleted = [](const topic_name&) { return false; };
   return facts;
 }
 

@@ -3,6 +3,7 @@
 #include <functional>
 #include <vector>
 
+#include "actors/broker/cut_table.hpp"
 #include "actors/broker/log_past.hpp"
 #include "actors/broker/read_budget.hpp"
 #include "actors/support/ports.hpp"
@@ -33,10 +34,7 @@ struct consumer_group_parts {
   std::function<std::optional<std::chrono::milliseconds>(const local_queue&)> retention{};
   /// How many queues a topic has on this broker; null: nobody knows.
   std::function<std::int32_t(const topic_name&)> read_queues{};
-  /// When this replica took over, if it may lack records that an earlier master has confirmed.
-  std::optional<wall_time_ms> lossy_takeover{};
-  /// Whether the log still holds an earlier topic of this name; null: nobody knows.
-  std::function<bool(const topic_name&)> was_deleted{};
+  group_cuts cuts{};
   read_budgets reads{};
   /// The offset at `earliest_local_time`; null: where the queue begins.
   std::function<queue_offset(const local_queue&)> first_local{};

@@ -27,7 +27,7 @@ progress_machine::progress_machine(const broker_config& config, group_name group
   for (const auto& one : owners)
     if (is_reset_mark(one)) resets_.raise_generation(one.queue);
   if (std::erase_if(owners, is_reset_mark) > 0) inherited_resets_at_ = facts_.clock();
-  carried_ = carried_positions{facts_, owners};
+  carried_ = carried_positions{group_, facts_, owners};
   if (owners.empty()) return;
   for (const auto& one : owners)
     resets_.track(one.client);
@@ -51,8 +51,6 @@ progress_machine::join(const join_consumer_group& request, process sender, conne
   if (was_replaced && joined->is_new && is_choosing(who.client)
       && membership_.model() == message_model::clustering)
     effects_.notices.push_back({who, group_moved{group_, offsets_.positions()}});
-  if (auto positions = carried_.join(request, offsets_))
-    effects_.notices.push_back({who, group_moved{group_, std::move(*positions)}});
   if (joined->is_new || joined->replaced) resume(who, request, over);
   // The former process is asked for its queues like any other owner, so that the two never work in
   // one queue. A consumer that has only changed its connection keeps its locks.
@@ -179,21 +177,17 @@ group_member progress_machine::direct_member(const group_member& who) const {
 std::vector<queue_owner> progress_machine::owners_to_save(time_point now) {
   const bool broadcasts = membership_.model() == message_model::broadcasting;
   const bool has_members = !membership_.members().empty();
-  auto& restarted = carried_.restarted();
-  restarted.forget_topics([&](const topic_name& topic) {
-    return (has_members && !broadcasts) || !facts_.was_deleted(topic);
-  });
   // When all members are lost at once, it is more likely that this broker is cut off: they go on
   // elsewhere, with the queues that they had.
-  if (!has_members && (deserted_at_ || !restarted.empty())) {
+  if (!has_members && deserted_at_) {
     auto kept = saved_owners_;
     std::erase_if(kept, is_reset_mark);
-    if (!deserted_at_ || now >= *deserted_at_ + lock_time_)
+    if (now >= *deserted_at_ + lock_time_)
       for (auto& one : kept)
         one.is_locked = owners_.is_locked(one.queue);
     return kept;
   }
-  if (broadcasts) return restarted.saved();
+  if (broadcasts) return {};
   auto result = owners_.owners();
   for (const auto& one : former_.waiting())
     if (owners_.state_of(one.queue) == ownership_table::state::free)

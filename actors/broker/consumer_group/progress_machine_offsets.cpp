@@ -25,6 +25,18 @@ offset_table::outcome progress_machine::set_offset(const queue_position& positio
 
 caf::error progress_machine::commit(const group_member& who, const commit_offsets& request,
                                     connection over) {
+  for (const auto& one : request.positions) {
+    const auto stored = offsets_.find(one.queue).offset;
+    const bool is_checked =
+      request.may_be_carried
+      || (is_choosing(who.client) && !one.queue.topic.value.starts_with(light_prefix));
+    if (is_checked && one.offset > stored && may_commit(who, one)
+        && !carried_.admit_commit(request.client, request.may_be_carried, one, stored))
+      return make_error(
+        errc::system_busy,
+        "the offsets of topic " + one.queue.topic.value
+          + " may have been reused; pull from it before you commit, or try again in two minutes");
+  }
   if (request.may_be_carried) {
     if (auto refused = check_carried(request)) return refused;
     for (const auto& one : request.positions)
@@ -42,11 +54,7 @@ caf::error progress_machine::check_carried(const commit_offsets& request) const 
     && facts_.clock() - *inherited_resets_at_ <= carried_positions::anonymous_commit_window;
   for (const auto& one : request.positions) {
     if (one.offset <= offsets_.find(one.queue).offset) continue;
-    if (carried_.may_be_of_former_topic(request.client, one))
-      return make_error(errc::system_busy,
-                        "the topic was created again; pull from it before you commit an offset");
-    if (carried_.may_be_of_former_log(request.client)
-        || (has_inherited_resets && resets_.may_have_missed(request.client, one.queue)))
+    if (has_inherited_resets && resets_.may_have_missed(request.client, one.queue))
       return make_error(errc::system_busy,
                         "the broker has just taken over, and moves the offsets of group "
                           + group_.value
@@ -219,7 +227,7 @@ bool progress_machine::forget(const topic_name& topic, time_point now) {
   after_owner_change(owners_.forget(topic, now));
   effects_.needs_rebalance = true;
   former_.forget(topic);
-  carried_.restarted().forget_topics([&](const topic_name& one) { return one == topic; });
+  carried_.forget(topic);
   const auto is_void = [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; };
   has_dropped_owners_ |= std::erase_if(saved_owners_, is_void) > 0;
   std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });

@@ -66,16 +66,19 @@ caf::expected<queue_claimed> progress_machine::claim(const group_member& who,
   if (membership_.was_replaced(who.client, who.process)
       && !membership_.members().contains(who.client))
     return make_error(errc::already_member, "the process that replaced this client has left");
-  if (membership_.model() == message_model::broadcasting) {
-    effects_.needs_save |= wanted.is_start && facts_.was_deleted(wanted.queue.topic);
+  if (membership_.model() == message_model::broadcasting)
     return queue_claimed{true, carried_.check_broadcast_claim(wanted)};
-  }
-  const bool is_granted = claim_exclusive(who, wanted.queue, now);
+  if (!claim_exclusive(who, wanted.queue, now)) return queue_claimed{};
   const auto stored = offsets_.find(wanted.queue).offset;
   // The client commits seconds later. If it died before, its group would begin again at the end.
-  if (is_granted && wanted.is_start && wanted.from.value > 0 && stored == no_offset)
+  if (wanted.is_push && wanted.is_start && wanted.from.value > 0 && stored == no_offset)
     commit_all(who, {{wanted.queue, wanted.from}});
-  return queue_claimed{is_granted, carried_.check_claim(wanted, stored)};
+  const auto resume_at = carried_.check_claim(wanted, stored);
+  if (resume_at != no_offset && resume_at < stored) {
+    set_offset({wanted.queue, resume_at}, progress_effects::cause::corrected);
+    effects_.needs_save = true;
+  }
+  return queue_claimed{true, resume_at};
 }
 
 bool progress_machine::claim_shared(const group_member& who, const local_queue& queue,

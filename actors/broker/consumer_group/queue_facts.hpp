@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 
+#include "actors/broker/cut_table.hpp"
 #include "actors/broker/log_past.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/consuming.hpp"
@@ -16,11 +17,9 @@ struct queue_facts {
   std::function<queue_bounds(const local_queue&)> bounds{};
   std::function<queue_offset(const local_queue&)> first_local{};
   std::function<std::optional<queue_offset>(const local_queue&)> first_read{};
-  std::function<std::int32_t(const topic_name&)> read_queues{};
-  std::function<bool(const topic_name&)> was_deleted{};
   wall_clock clock{};
   log_past past{};
-  std::optional<wall_time_ms> lossy_takeover{};
+  group_cuts cuts{};
 };
 
 } // namespace cafmq

@@ -86,8 +86,6 @@ struct broker_parts {
                                     const group_name&, const read_host_handle&)>
     make_group_reader;
   std::function<lag_monitor_handle(caf::actor_system&, const lag_host_handle&)> make_lag_monitor;
-  /// The broker sets it for `make_consumer_group`, as in `consumer_group_parts`. May be null.
-  std::shared_ptr<std::optional<wall_time_ms>> lossy_takeover;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
   /// Called when the broker becomes a master: those that deliver delayed messages. The last one has
   /// the timers.

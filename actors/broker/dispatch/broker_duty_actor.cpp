@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/broker/cut_table.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
@@ -142,18 +143,10 @@ void tell_role(pointer self, broker_duty duty,
     });
 }
 
-void note_takeover(state& broker, const change_duty& wanted) {
-  const auto& parts = broker.parts;
-  if (!parts.lossy_takeover) return;
-  parts.lossy_takeover->reset();
-  if (wanted.may_lack_confirmed && parts.has_messages()) *parts.lossy_takeover = parts.clock();
-}
-
 /// What came as a copy counts from now on. It is behind all that is on its way to the disk.
 void begin_groups(pointer self, const change_duty& wanted) {
   auto begin = [=](const std::vector<group_name>& groups) {
     self->state.duty->leads_groups = true;
-    note_takeover(self->state, wanted);
     set_duty(self, wanted);
     for (const auto& group : groups)
       if (settings_of(self->state, group) == nullptr && !is_tools_group(group)
@@ -164,6 +157,12 @@ void begin_groups(pointer self, const change_duty& wanted) {
     share_settings(self, {}, [](const caf::error&) {}); // the configuration may have ended some
     end_change(self);
   };
+  // The first master of a new log has nothing to lack.
+  if (const auto& parts = self->state.parts;
+      wanted.may_lack_confirmed && parts.has_messages
+      && (wanted.is_forced || !self->state.log_id.empty() || parts.has_messages()))
+    self->send(caf::actor_cast<typed_handle<void(expect_lossy_cut)>>(parts.metadata_store),
+               expect_lossy_cut{});
   tell_role(self, wanted.duty, [=](metadata_role_changed& known) {
     self->state.shared_settings = std::move(known.settings);
     apply_learned_settings(self, [=, groups = std::move(known.groups)] { begin(groups); });

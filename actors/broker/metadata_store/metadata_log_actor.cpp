@@ -30,8 +30,8 @@ void note_applied(pointer self, const metadata_entry& entry) {
     parts.checkpoints.note_changed(changed_file::topics);
   else if (std::holds_alternative<group_changes>(entry))
     parts.checkpoints.note_changed(changed_file::groups);
-  else if (!std::holds_alternative<save_owners>(entry)
-           && !std::holds_alternative<log_expiry>(entry))
+  else if (!std::holds_alternative<save_owners>(entry) && !std::holds_alternative<log_expiry>(entry)
+           && !std::holds_alternative<cut_changes>(entry))
     parts.checkpoints.note_changed(changed_file::offsets);
   if (parts.tables.take_offsets_to_save()) parts.checkpoints.note_changed(changed_file::offsets);
   entry_applied(self, entry);
@@ -121,6 +121,19 @@ log_description admit_follower(pointer self) {
   return result;
 }
 
+/// The record comes before the first message at a reused offset. An acting slave stays in the epoch
+/// of its master, so its cut is at the end of that.
+void publish_cuts(pointer self) {
+  auto& parts = self->state.parts;
+  if (std::exchange(self->state.expects_lossy_cut, false)) {
+    const auto epoch = parts.past.epoch() + (self->state.role == metadata_role::acting ? 1 : 0);
+    change(self, cut_changes{{{epoch, parts.clock()}}});
+    append_due(self, [] {});
+  }
+  const std::lock_guard lock{parts.cuts->mutex};
+  parts.cuts->table = parts.tables.cuts();
+}
+
 } // namespace
 
 void change(pointer self, metadata_entry entry) {
@@ -136,6 +149,14 @@ void mark_epoch(pointer self) {
   if (!parts.history.is_leading()) return;
   parts.history.note(parts.tables.expiry());
   schedule_append(self);
+}
+
+void save_reader(pointer self, const checked_reader& reader) {
+  if (self->state.role == metadata_role::following) return;
+  const cut_changes entry{{}, {reader}};
+  change(self, entry);
+  const std::lock_guard lock{self->state.parts.cuts->mutex};
+  self->state.parts.cuts->table.apply(entry);
 }
 
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then) {
@@ -225,6 +246,7 @@ metadata_role_changed take_role(pointer self, metadata_role role) {
   // D29: only a log that nothing was ever written to gets an identity.
   if (parts.history.is_leading() && parts.tables.topics().empty() && !parts.history.has_messages())
     change(self, log_identity{parts.identity.id});
+  publish_cuts(self);
   if (former != role && parts.history.has_log())
     announce_tables(self);
   else if (is_first)

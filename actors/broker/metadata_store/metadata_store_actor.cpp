@@ -241,6 +241,8 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const save_members& request) { return keep_members(self, request); },
     [=](const save_site_role& request) { return keep_site_role(self, request); },
     [=](const log_completed&) { complete_log(self); },
+    [=](expect_lossy_cut) { self->state.expects_lossy_cut = true; },
+    [=](const save_checked_reader& checked) { save_reader(self, checked.reader); },
     [=](append_epoch_record) { mark_epoch(self); },
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },
     [=](const save_topic_changes& request) { return save_topic_table(self, request.changes); },

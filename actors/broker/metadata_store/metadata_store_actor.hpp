@@ -32,6 +32,7 @@ struct metadata_store_parts {
   checkpoint_files checkpoints{};
   shared_settings applied_settings{}; ///< as the files have them: these are in force
   bool is_synchronous = false;        ///< SYNC_MASTER
+  std::shared_ptr<shared_cuts> cuts = std::make_shared<shared_cuts>();
 };
 
 /// Starts the owner of a broker's topics, groups, their progress and the shared settings. A master

@@ -41,7 +41,8 @@ using inbox =
                   void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
                   void(end_topic_wait), retention_facts(get_consumer_positions),
                   offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
-                  void(append_epoch_record), metadata_saved(save_site_role)>;
+                  void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
+                  metadata_saved(save_site_role)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
@@ -61,6 +62,7 @@ struct metadata_store_state {
   metadata_listener_handle listener; ///< the broker; null until it has named the role
   bool is_appending = false;         ///< no other message is handled meanwhile
   std::deque<std::function<void()>> next_appends;
+  bool expects_lossy_cut = false;
   bool is_append_scheduled = false;
   bool is_handing_over = false; ///< progress waits, because the successor has the whole log
   caf::actor_clock::time_point next_append{};
@@ -91,6 +93,7 @@ inline void answer(saved_promise promise, const caf::error& problem) {
 /// Applies a change that nobody waits for, and appends it soon.
 void change(pointer self, metadata_entry entry);
 void mark_epoch(pointer self);
+void save_reader(pointer self, const checked_reader& reader);
 /// Stores a change of topics or groups, and applies it only then. Error: io_error.
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then);
 /// The tables were changed without an entry, in the progress of these groups.

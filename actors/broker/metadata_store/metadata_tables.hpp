@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/cut_table.hpp"
 #include "actors/broker/log_past.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
@@ -41,6 +42,7 @@ public:
   const std::string& log_id() const { return log_id_; }
   const shared_settings& settings() const { return settings_; }
   const log_expiry& expiry() const { return expiry_; }
+  const cut_table& cuts() const { return cuts_; }
 
   // Entries of the log: metadata_tables_changes.cpp.
 
@@ -68,7 +70,7 @@ public:
   };
   /// These parts of `other` take the place of those here.
   void take(metadata_tables other, parts taken);
-  /// What no file has: the expiry, and the owners of queues.
+  /// What no file has: the expiry, the cuts, and the owners of queues.
   void take_unfiled(const metadata_tables& logged);
 
   /// Merges; the last writer wins, unless it speaks of an earlier topic of that name. False when
@@ -79,6 +81,7 @@ public:
   /// All offsets of a group. False when there were none.
   bool forget_group(const group_name& group) {
     owners_.erase(group);
+    cuts_.forget(group);
     popped_.erase(group);
     return offsets_.erase(group) > 0;
   }
@@ -136,6 +139,7 @@ private:
   bool apply_one(const save_owners& changed) { return set_owners(changed); }
   bool apply_one(const shared_settings& now) { return std::exchange(settings_, now) != now; }
   bool apply_one(const log_expiry& now) { return std::exchange(expiry_, now) != now; }
+  bool apply_one(const cut_changes& changes) { return cuts_.apply(changes); }
   bool apply_one(const log_identity& now) { return std::exchange(log_id_, now.id) != now.id; }
 
   wall_time_ms created_at(const topic_name& topic) const; ///< 0: unknown
@@ -157,6 +161,7 @@ private:
   std::string log_id_;
   shared_settings settings_;
   log_expiry expiry_; ///< in no file
+  cut_table cuts_;    ///< likewise
 };
 
 } // namespace cafmq

@@ -98,6 +98,7 @@ bool metadata_tables::apply_one(const topic_changes& changes) {
   const auto drop_offsets = [this](const topic_name& topic) {
     has_offsets_to_save_ |= forget({topic, {}});
     expiry_.former_retentions.erase(topic);
+    cuts_.forget(topic);
   };
   for (const auto& topic : changes.removed)
     drop_offsets(topic);
@@ -211,11 +212,13 @@ metadata_change metadata_tables::snapshot() const {
   }
   for (const auto& [group, owners] : owners_)
     result.emplace_back(save_owners{group, owners});
+  if (auto cuts = cuts_.snapshot(); cuts != cut_changes{}) result.emplace_back(std::move(cuts));
   return result;
 }
 
 void metadata_tables::take_unfiled(const metadata_tables& logged) {
   expiry_ = logged.expiry_;
+  cuts_ = logged.cuts_;
   for (const auto& [group, owners] : logged.owners_)
     set_owners({group, owners});
 }

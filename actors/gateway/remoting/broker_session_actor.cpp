@@ -216,6 +216,7 @@ void take_bounds(session_pointer self, const command& request, const request_con
     }
     const auto offset = code == request_code::get_max_offset ? bounds.max : bounds.min;
     self->state.queues.offer({queue, offset});
+    if (code != request_code::get_max_offset) self->state.queues.note_seek(queue);
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   });
 }

@@ -74,7 +74,10 @@ void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::
     const queue_position next{pull.queue, part.from.next, part.from.history};
     session.queues.pulled(pull.group, next);
     // The client may miss or ignore this response, and its next pull would look valid.
-    if (part.from.status == pull_status::history_changed) session.queues.move(pull.group, next);
+    if (part.from.status == pull_status::history_changed) {
+      session.queues.move(pull.group, next);
+      session.queues.note_rewind(pull.group, next);
+    }
   }
   deliver(self, to, answer_of(part.from), part.records);
 }
@@ -106,15 +109,18 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
                     client_queues::origin origin, const request_context& to) {
   const local_queue queue{letter.topic, letter.queue};
   const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
-  make_request(self, group, caf::infinite,
-               claim_queue{self->state.client, queue, letter.from,
-                           origin == client_queues::origin::carried,
-                           origin == client_queues::origin::start})
+  make_request(
+    self, group, caf::infinite,
+    claim_queue{self->state.client, queue, letter.from, origin == client_queues::origin::carried,
+                origin == client_queues::origin::start,
+                may_be_push_consumer(self->state, letter.group), letter.history.log_epoch})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
-        if (answer.resume_at != no_offset)
+        if (answer.resume_at != no_offset) {
+          self->state.queues.note_rewind(letter.group, {queue, answer.resume_at});
           return take_move(self, {letter.group, {{queue, answer.resume_at}}});
+        }
         self->state.queues.granted(letter.group, queue, self->clock().now());
         start_pull(self, letter, to);
       },
@@ -170,8 +176,9 @@ void take_pull(session_pointer self, const command& request, const request_conte
   const bool is_member = pulls_as_member(session, letter.group, letter.topic);
   const bool is_push = may_be_push_consumer(session, letter.group)
                        && (is_member || !has_light_prefix(letter.topic.value));
-  const auto origin = is_push ? session.queues.note_origin(letter.group, queue, letter.from)
-                              : client_queues::origin::checked;
+  const bool may_carry = is_push || (is_member && !session.queues.has_chosen(letter.group, queue));
+  const auto origin = may_carry ? session.queues.note_origin(letter.group, queue, letter.from)
+                                : client_queues::origin::checked;
   // An offset beyond the pull's own is from before the client was moved back.
   if (const queue_position position{queue, pull->committed};
       pull->committed != no_offset && pull->committed <= letter.from
@@ -181,9 +188,8 @@ void take_pull(session_pointer self, const command& request, const request_conte
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
-  const bool claims = is_member && (!broadcasts || is_push);
-  if (group == session.groups.end()) return join_and_pull(self, letter, claims, origin, to);
-  if (!claims) return start_pull(self, letter, to);
+  if (group == session.groups.end()) return join_and_pull(self, letter, is_member, origin, to);
+  if (!is_member) return start_pull(self, letter, to);
   if (origin != client_queues::origin::carried
       && !(broadcasts && origin == client_queues::origin::start)
       && session.queues.pull(letter.group, queue, self->clock().now(),

@@ -103,6 +103,14 @@ TEST_CASE("client_queues: a position stays carried until its group has checked i
   CHECK(queues.with_generation(billing, {first, {10}}).history.topic_created == 1'000);
 }
 
+TEST_CASE("client_queues: a client that was sent back commits only what it has pulled since") {
+  client_queues queues;
+  queues.note_rewind(billing, {first, {20}});
+  CHECK_FALSE(queues.may_commit(billing, {first, {120}}));
+  queues.pulled(billing, {first, {130}});
+  CHECK(queues.may_commit(billing, {first, {120}}));
+}
+
 TEST_CASE("client_queues: a pull continues in the generation of the previous one") {
   client_queues queues;
   const queue_history generation{1'000, 3};

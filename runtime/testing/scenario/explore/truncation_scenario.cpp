@@ -31,6 +31,18 @@ step unconfirmed_change(const story& of, dice& random) {
   return random.one_of(all);
 }
 
+/// To settle, the simulator skips the longest wait, and nothing would be left to compare.
+void shorten_waits(story& of) {
+  for (auto& broker : of.brokers)
+    for (auto& one : broker.settings)
+      if (one.starts_with("messageDelayLevel=")) one = "messageDelayLevel=1s 1s 1s 2s 3s 5s";
+  for (auto& client : of.clients)
+    if (auto* sender = std::get_if<sender_role>(&client.does))
+      sender->delay = std::min(sender->delay, 5'000ms);
+    else if (auto& pops = std::get<member_role>(client.does).pops; pops > 2s)
+      pops = 2s;
+}
+
 } // namespace
 
 story invent_truncation(std::uint64_t seed) {
@@ -38,6 +50,7 @@ story invent_truncation(std::uint64_t seed) {
   auto made = invent_long(seed, checking::strict);
   made.says = "Generated from seed " + std::to_string(seed) + " of the family truncations.";
   made.steps.clear();
+  shorten_waits(made);
   std::chrono::milliseconds at{random.between(2'000, 6'000)};
   const auto add = [&](step one, std::int64_t pause_min, std::int64_t pause_max) {
     one.at = at;

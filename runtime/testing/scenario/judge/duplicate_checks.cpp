@@ -219,7 +219,8 @@ public:
     if (faults_.concern(consumers_, delivery.begun_at - recovery_, uncommitted_until(number))
         || ((was_resent || is_in_two_places(number))
             && faults_.concern({seen_.processes[message.sender]}, message.sent_at - recovery_,
-                               delivery.repeated_at)))
+                               delivery.repeated_at))
+        || was_buffered_at_loss(message, delivery))
       return allowance::redelivery_after_fault;
     if (has_met_slow_listener(number, delivery) || has_waited_for_failure(number, delivery))
       return allowance::slow_listener;
@@ -252,6 +253,23 @@ private:
         finished = std::max(finished, done < 0s ? repeated : done);
       }
     return std::min(repeated, finished + commit_time_);
+  }
+
+  /// A remoting consumer hears of a lossy cut at its next pull. Until then it works off its buffer.
+  bool was_buffered_at_loss(const message_fate& message, const audience::delivery& delivery) const {
+    const auto is_remoting = [&](const client_role& one) {
+      return uses_remoting(one) && std::ranges::count(consumers_, one.name) > 0;
+    };
+    return std::ranges::any_of(seen_.of.clients, is_remoting)
+           && std::ranges::any_of(seen_.losses, [&](const disk_loss& loss) {
+                const auto buffered =
+                  std::ranges::count_if(group_.deliveries, [&](const audience::delivery& one) {
+                    return one.begun_at >= loss.at && one.begun_at <= delivery.begun_at;
+                  });
+                return message.sent_at <= loss.at && loss.at <= delivery.begun_at
+                       && std::ranges::count(message.stored_on, loss.broker) > 0
+                       && delivery.begun_at <= loss.at + recovery_ + group_.role->takes * buffered;
+              });
   }
 
   bool is_in_two_places(std::int32_t number) const {

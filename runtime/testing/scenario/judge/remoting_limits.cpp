@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "runtime/testing/scenario/step_table.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
@@ -52,9 +54,9 @@ bool rebalance_may_repeat(const evidence& seen, const audience& group, story_tim
 }
 
 bool may_reuse_offsets(const evidence& seen) {
-  return seen.replicas.forced_moves().empty()
-         || std::ranges::any_of(
-           seen.losses, [](const disk_loss& one) { return one.what != deed::change_topic; });
+  return std::ranges::any_of(seen.of.steps, [](const step& one) {
+    return changes_store(one.what) && one.what != deed::restore && one.what != deed::power_cut;
+  });
 }
 
 bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message) {

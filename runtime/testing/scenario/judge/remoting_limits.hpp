@@ -18,7 +18,7 @@ int interruptions(const evidence& seen, const message_fate& message);
 bool rebalance_may_repeat(const evidence& seen, const audience& group, story_time from,
                           story_time to);
 
-/// False if only a forced move can have reused offsets: skips after one are not excused.
+/// Whether a store is wiped or damaged, so that its broker may reuse offsets without knowing.
 bool may_reuse_offsets(const evidence& seen);
 
 /// Whether `message` is stored at an offset where the group has received a different message,

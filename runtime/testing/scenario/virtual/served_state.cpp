@@ -118,7 +118,11 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
     auto difference =
       queue_difference(view, cluster.disk(replica), may_lose_files || !of.is_strict);
     const bool follows = replica != master && view->is_copy();
-    if (difference.empty() && follows) difference = metadata_difference(cluster, replica);
+    if (difference.empty() && follows && !metadata_difference(cluster, replica).empty()) {
+      // A replica that has just led groups replays its log only at its next tick.
+      cluster.system.advance(std::chrono::milliseconds{1'200});
+      difference = metadata_difference(cluster, replica);
+    }
     if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
       difference = expiry_difference(*view, *cluster.stored(master), of);
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});

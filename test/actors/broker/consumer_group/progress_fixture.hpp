@@ -33,8 +33,6 @@ struct progress_fixture {
             },
             [](const local_queue&) { return queue_offset{10}; },
             [](const local_queue&) { return std::optional<queue_offset>{}; },
-            [](const topic_name&) { return 2; },
-            [](const topic_name&) { return false; },
             [] { return wall_time_ms{1}; }};
   }
   void save() {

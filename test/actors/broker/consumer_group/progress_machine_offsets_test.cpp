@@ -69,16 +69,5 @@ TEST_CASE_FIXTURE(fixture, "reset_table: a client hears of each reset that it ha
   CHECK(resets.join(a.client).empty());
 }
 
-TEST_CASE_FIXTURE(fixture, "carried_positions: a lossy takeover moves a push consumer once") {
-  auto lossy = facts();
-  lossy.lossy_takeover = 1;
-  carried_positions carried{lossy, {}};
-  const offset_table offsets{std::vector<queue_position>{{first, {20}}}};
-  CHECK(carried.may_be_of_former_log(a.client));
-  CHECK(carried.join(join_request(a.client), offsets) == offsets.positions());
-  CHECK_FALSE(carried.join(join_request(a.client), offsets));
-  CHECK_FALSE(carried.may_be_of_former_log(a.client));
-}
-
 } // namespace
 } // namespace cafmq::progress_machine_offsets_test

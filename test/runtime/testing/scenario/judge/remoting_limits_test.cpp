@@ -50,6 +50,8 @@ TEST_CASE("remoting limits: a group may miss only messages at offsets that it ha
   told.stored(1, 0);
   CHECK_FALSE(passes());
   told.of.clients[1].settings = {"protocol=ROCKETMQ"};
+  CHECK_FALSE(passes()); // the broker knows of a power cut
+  told.does(1'002, deed::wipe_disk, {"broker-a"});
   CHECK(passes());
   told.acknowledged(3'000, 2, 1);
   told.stored(2, 1);

@@ -1,0 +1,45 @@
+#include "actors/broker/cut_table.hpp"
+
+namespace cafmq {
+
+bool cut_table::apply(const cut_changes& changes) {
+  bool has_changed = false;
+  for (const auto& cut : changes.cuts) {
+    if (cut.epoch <= (cuts_.empty() ? 0 : cuts_.back().epoch)) continue;
+    if (cuts_.size() >= cuts_max) cuts_.erase(cuts_.begin());
+    cuts_.push_back(cut);
+    has_changed = true;
+  }
+  for (const auto& reader : changes.readers) {
+    auto& known = readers_[reader.group];
+    const auto key = key_of(reader);
+    if (reader.is_broadcasting && known.size() >= broadcast_readers_max && !known.contains(key))
+      known.erase(known.begin());
+    has_changed |= std::exchange(known[key], reader) != reader;
+  }
+  return has_changed;
+}
+
+void cut_table::forget(const topic_name& topic) {
+  for (auto& [group, known] : readers_)
+    std::erase_if(known, [&](const auto& one) { return one.second.queue.topic == topic; });
+}
+
+const checked_reader* cut_table::find(const checked_reader& reader) const {
+  const auto known = readers_.find(reader.group);
+  if (known == readers_.end()) return nullptr;
+  const auto found = known->second.find(key_of(reader));
+  return found == known->second.end() ? nullptr : &found->second;
+}
+
+cut_changes cut_table::snapshot(const group_name* group) const {
+  cut_changes all{cuts_};
+  auto [known, end] =
+    group != nullptr ? readers_.equal_range(*group) : std::pair{readers_.begin(), readers_.end()};
+  for (; known != end; ++known)
+    for (const auto& [key, reader] : known->second)
+      all.readers.push_back(reader);
+  return all;
+}
+
+} // namespace cafmq

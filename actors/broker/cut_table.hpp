@@ -1,0 +1,72 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "messages/codec/metadata_records.hpp"
+#include "messages/message_carrier.hpp"
+
+namespace cafmq {
+
+/// The lossy cuts of a log, and the remoting consumers that have passed them (decision 0043). Of a
+/// clustering group it keeps the last reader of each queue. A forgotten reader repeats messages.
+class cut_table {
+public:
+  static constexpr std::size_t cuts_max = 256;
+  static constexpr std::size_t broadcast_readers_max = 100'000; ///< of one group
+
+  /// False: nothing has changed.
+  bool apply(const cut_changes& changes);
+  void forget(const group_name& group) { readers_.erase(group); }
+  void forget(const topic_name& topic);
+
+  /// The oldest first.
+  const std::vector<log_cut>& cuts() const { return cuts_; }
+  /// The entry that `reader` would replace, or null.
+  const checked_reader* find(const checked_reader& reader) const;
+  /// Applied to an empty table, it gives this one, or its part that concerns `group`.
+  cut_changes snapshot(const group_name* group = nullptr) const;
+
+private:
+  using reader_key = std::pair<local_queue, client_id>;
+  static reader_key key_of(const checked_reader& reader) {
+    return {reader.queue, reader.is_broadcasting ? reader.client : client_id{}};
+  }
+
+  std::vector<log_cut> cuts_;
+  std::map<group_name, std::map<reader_key, checked_reader>> readers_;
+};
+
+/// The metadata store's table, from which groups start.
+struct shared_cuts {
+  std::mutex mutex;
+  cut_table table;
+};
+
+/// What a group needs for its checks.
+struct group_cuts {
+  cut_changes known{};
+  /// Where an earlier topic of this name ends; 0: the log has none.
+  std::function<log_position(const topic_name&)> deletion = [](const topic_name&) {
+    return log_position{};
+  };
+  /// Whether the cut is older than the retention of the queue.
+  std::function<bool(const local_queue&, const log_cut&)> has_expired =
+    [](const local_queue&, const log_cut&) { return false; };
+  std::function<void(const checked_reader&)> save = [](const checked_reader&) {};
+};
+
+/// To the metadata store: the next `change_metadata_role` is a takeover with a lossy cut.
+struct expect_lossy_cut {};
+/// To the metadata store, from a group.
+struct save_checked_reader {
+  checked_reader reader;
+};
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::expect_lossy_cut)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_checked_reader)

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+#include <memory>
+
+#include "actors/broker/cut_table.hpp"
+#include "actors/broker/store/store_view.hpp"
+#include "actors/support/ports.hpp"
+#include "messages/handles.hpp"
+
+namespace cafmq {
+
+/// Connects a starting group with the cuts and the topic deletions of its broker's log.
+inline group_cuts cuts_of(const group_name& group, shared_cuts& cuts,
+                          const std::shared_ptr<const store_view>& view,
+                          const metadata_store_handle& metadata, const wall_clock& clock) {
+  const auto has_expired = [view, clock](const local_queue& queue, const log_cut& cut) {
+    const auto retention = view->retention(queue);
+    if (!retention || clock() - cut.time <= retention->count()) return false;
+    const auto extent = view->extent();
+    return std::ranges::any_of(extent.epochs, [&](const log_epoch& one) {
+      return one.number >= cut.epoch && one.start < extent.begin;
+    });
+  };
+  const auto save = [metadata](const checked_reader& reader) {
+    caf::anon_send(caf::actor_cast<typed_handle<void(save_checked_reader)>>(metadata),
+                   save_checked_reader{reader});
+  };
+  const std::lock_guard lock{cuts.mutex};
+  return {cuts.table.snapshot(&group),
+          [view](const topic_name& topic) { return view->deletions().log_ends[topic.value]; },
+          has_expired, save};
+}
+
+} // namespace cafmq

@@ -1,0 +1,19 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/cut_table.hpp"
+
+namespace cafmq::cut_table_test {
+
+TEST_CASE("cut_table: it is bounded, and forgets deleted groups and topics") {
+  const local_queue queue{{"orders"}, {0}};
+  cut_table logged;
+  for (std::int64_t epoch = 1; epoch < 300; ++epoch)
+    logged.apply({{{epoch, 0}}, {{{"g"}, queue, {std::to_string(epoch)}}, {{"h"}, queue, {"a"}}}});
+  CHECK(logged.cuts().size() == cut_table::cuts_max);
+  logged.forget(group_name{"h"});
+  CHECK(logged.snapshot().readers.size() == 1);
+  logged.forget(queue.topic);
+  CHECK(logged.snapshot().readers.empty());
+}
+
+} // namespace cafmq::cut_table_test
