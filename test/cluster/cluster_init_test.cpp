@@ -155,7 +155,8 @@ TEST_CASE_FIXTURE(folders, "cluster init: a layout that is cut short or lacks a 
   const auto file = fs::path{root} / "operator/layout.json";
   const auto sound = text_of(file);
   const auto values = json::parse(sound).flatten();
-  for (const auto& [key, value] : values.items()) {
+  for (const auto& item : values.items()) {
+    const auto& key = item.key();
     auto damaged = values;
     damaged[key] = nullptr;
     std::ofstream{file} << damaged.unflatten();
