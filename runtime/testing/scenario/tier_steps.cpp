@@ -37,7 +37,7 @@ std::vector<std::string> objects_of_kind(const std::string& kind, const tier_cat
   if (kind == "catalog") return {name_of(catalog)};
   std::vector<std::string> names;
   for (const auto& range : catalog.ranges)
-    for (const auto& [name, bytes] : objects_of(range))
+    for (const auto& [name, size] : objects_of(range))
       if ((name == range.index_name()) == (kind == "index")) names.push_back(name);
   return names;
 }
@@ -102,12 +102,12 @@ caf::error tier_steps::apply(const step& what, const std::string& replica,
   const auto& name = names[random() % names.size()];
   const auto& original = tier.at(name);
   if (what.file == "data") originals_.try_emplace(folder + name, original);
-  byte_block::bytes bytes(original.data(), original.data() + original.size());
-  bytes[random() % bytes.size()] ^= 1U;
+  byte_block::bytes flipped(original.data(), original.data() + original.size());
+  flipped[random() % flipped.size()] ^= 1U;
   if (what.what == deed::lose_object)
     erase(folder + name);
   else
-    put(folder + name, byte_block{std::move(bytes)});
+    put(folder + name, byte_block{std::move(flipped)});
   return {};
 }
 
