@@ -10,6 +10,19 @@
 
 namespace cafmq {
 
+namespace {
+
+/// The session has served this position, but perhaps from the former topic or before the cut. The
+/// pull will tell. Its response can be lost, so the reader does not count as checked yet.
+bool may_continue_old_read(const claim_queue& wanted, const checked_reader& reader,
+                           const checked_reader* known) {
+  return wanted.log_epoch != 0 && !wanted.is_start
+         && (wanted.log_epoch < reader.cut_epoch
+             || reader.deletion > (known != nullptr ? known->deletion : log_position{}));
+}
+
+} // namespace
+
 carried_positions::carried_positions(group_name group, queue_facts facts,
                                      std::vector<queue_owner> owners)
     : group_(std::move(group)), facts_(std::move(facts)), former_readers_(std::move(owners)) {
@@ -73,7 +86,8 @@ queue_offset carried_positions::check_claim(const claim_queue& wanted, queue_off
   const bool has_pulled_before = wanted.is_push && events->has_cut && wanted.log_epoch != 0
                                  && wanted.log_epoch < reader.cut_epoch;
   if ((wanted.is_carried || has_pulled_before) && wanted.from > limit) return limit;
-  save(reader);
+  if (wanted.from <= limit || !may_continue_old_read(wanted, reader, own_entry(reader)))
+    save(reader);
   return no_offset;
 }
 
@@ -86,7 +100,8 @@ queue_offset carried_positions::check_broadcast_claim(const claim_queue& wanted)
   const auto events = missed(reader, own_entry(reader));
   if (!events) return no_offset;
   if (wanted.is_carried && wanted.from > events->kept) return events->kept;
-  save(reader);
+  if (wanted.from <= events->kept || !may_continue_old_read(wanted, reader, own_entry(reader)))
+    save(reader);
   return no_offset;
 }
 
