@@ -71,6 +71,9 @@ def test_a_dropped_topic_has_no_lag_and_can_be_removed(cluster, credential):
     wait_for(lambda: cluster.ask("group show billing", *user)[0]["lag"] == 0, "no lag")
     assert "cafmq group remove-topic billing old" in cluster.cafmq("doctor", code=None)
     assert "subscribe to topic new" in cluster.run("group remove-topic billing new", *user, code=1).stderr
+    cluster.run("group set billing --consuming off")
+    assert "is paused" in cluster.run("group remove-topic billing old", *user, code=1).stderr
+    cluster.run("group set billing --consuming on")
     assert "before 5 unread messages" in cluster.run("group remove-topic billing old", *user).stderr
     node.kill()
     node.start()

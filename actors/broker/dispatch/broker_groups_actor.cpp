@@ -250,6 +250,10 @@ caf::result<offsets_committed> take_topic_removal(pointer self, const remove_gro
     return make_error(errc::invalid_parameter,
                       "retry and dead-letter topics cannot be removed from a group; skip their "
                       "messages with: cafmq group reset");
+  if (!settings_of(broker, request.group)->consume_enable)
+    return make_error(errc::no_permission, "group " + request.group.value
+                                             + " is paused, so its consumers' subscriptions are "
+                                               "unknown; resume it before you remove a topic");
   // A handover reads from the offsets of both sides.
   if (const auto family = broker.lanes->family_of(request.group); family && !family->lanes.empty())
     return make_error(
