@@ -1,17 +1,19 @@
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/static_topics.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/admin/cluster_questions.hpp"
-#include "runtime/admin/compacted_topic.hpp"
 
 namespace cafmq::scenario {
 
 namespace {
 
-/// The commands cannot create one, so each master is asked directly.
-std::string ensure_static_topic(const client& through, const story& of, const topic_role& topic,
-                                const std::string& broker) {
+/// The commands create no static topic, and no compacted one on several broker names. So each
+/// master is asked directly, as `mqadmin` does.
+std::string put_on_masters(const client& through, const story& of, const topic_role& topic,
+                           const std::string& broker) {
   const visit here;
   try {
     const cluster_questions cluster{through.core()};
@@ -21,8 +23,11 @@ std::string ensure_static_topic(const client& through, const story& of, const to
       topic_config config;
       config.topic = {topic.name};
       config.read_queues = config.write_queues = topic.queues;
-      config.attributes[static_mapping_attribute] =
-        static_mapping_of(of, topic, topic.queues, one.name.value);
+      if (topic.is_compacted) config.attributes[cleanup_policy_attribute] = compaction_policy;
+      if (!topic.type.empty()) config.attributes[message_type_attribute] = topic.type;
+      if (topic.is_static)
+        config.attributes[static_mapping_attribute] =
+          static_mapping_of(of, topic, topic.queues, one.name.value);
       cluster.ask_broker<topic_changed>(one, update_topic{config, false});
       problem.clear();
     }
@@ -45,15 +50,13 @@ std::string static_mapping_of(const story& of, const topic_role& topic, std::int
 
 std::string ensure_topic(const client& through, const story& of, const topic_role& topic,
                          const std::string& broker) {
-  if (topic.is_static) return ensure_static_topic(through, of, topic, broker);
+  if (topic.is_static || topic.is_compacted) return put_on_masters(through, of, topic, broker);
   topic_alteration wanted{topic.queues, topic.queues};
   if (!topic.type.empty())
     wanted.type = topic.type == "FIFO"   ? message_type::fifo
                   : topic.type == "LITE" ? message_type::lite
                                          : message_type::priority;
-  const auto ensured = topic.is_compacted
-                         ? compacted_topic{through, {topic.name}}.create(wanted, {.broker = broker})
-                         : admin{through}.ensure_topic({topic.name}, wanted, {.broker = broker});
+  const auto ensured = admin{through}.ensure_topic({topic.name}, wanted, {.broker = broker});
   if (!ensured) return ensured.message();
   for (const auto& [name, part] : ensured->brokers) {
     if (part.outcome == topic_outcome::failed) return name.value + ": " + part.problem;

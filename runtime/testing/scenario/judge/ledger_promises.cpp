@@ -186,6 +186,8 @@ verdict nothing_acknowledged_is_lost(const evidence& seen) {
   }
   lost.examine(acknowledged);
   auto counts = grouped(acknowledged) + " acknowledged";
+  if (std::ranges::any_of(seen.of.topics, &topic_role::is_compacted))
+    counts += " outside compacted topics";
   for (const auto& [why, count] : excused)
     counts.append(", ")
       .append(grouped(count))

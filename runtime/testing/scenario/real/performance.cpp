@@ -115,7 +115,10 @@ caf::error performance::act(const step& what) {
   } else if (has_trait(what.what, step_trait::needs_tier) && object == step_object::brokers) {
     for (const auto& name : what.who) {
       const auto problem = tier_.apply(what, name, system_random());
-      events_.push_back(step_done(what, index, problem ? sentence(problem) : ""));
+      if (!problem && what.what == deed::run_copy)
+        operator_->promote_copy(what, index, tier_.last_copy(), tier_.last_name_server());
+      else
+        events_.push_back(step_done(what, index, problem ? sentence(problem) : ""));
     }
   } else {
     operator_->run(what, index);
@@ -287,7 +290,6 @@ std::string performance::make_topics() {
   std::erase_if(running, [&](const std::string& broker) { return master_of(broker).empty(); });
   for (const auto& topic : story_.topics) {
     auto places = topic.brokers;
-    if (places.empty() && topic.is_compacted) places = running;
     if (places.empty() && !running.empty()) places = {""}; // all
     for (const auto& broker : places)
       if (broker.empty() || std::ranges::count(running, broker) > 0) // else it comes later

@@ -167,6 +167,22 @@ void real_operator::run(const step& what, int index) {
   });
 }
 
+void real_operator::promote_copy(const step& what, int index, const broker_info& copy,
+                                 const std::string& name_server) {
+  post([=, this] {
+    client_config config;
+    config.namesrv_addr = {name_server};
+    const client through{config, client_callbacks{.log = [](const log_line&) {}}};
+    admin own{through};
+    const auto problem = repeat([&]() -> std::string {
+      const auto status = own.status(copy);
+      if (!status || status->replication.duty == broker_duty::leading) return status.message();
+      return own.force_promote(copy.name, 0, copy.address).message();
+    });
+    tell(step_done(what, index, problem));
+  });
+}
+
 std::string real_operator::change(const step& what, int index) {
   const auto object = form_of(what.what).of;
   if (object == step_object::topic) return change_topic(what);

@@ -22,6 +22,9 @@ public:
 
   /// When it is done there is an event `step_done`; `index` is the step's.
   void run(const step& what, int index);
+  /// Ends a step `runCopy` in the same way: makes the copy a master.
+  void promote_copy(const step& what, int index, const broker_info& copy,
+                    const std::string& name_server);
   /// The topic is to be on this broker, as soon as that can be reached.
   void add_late(const topic_role& topic, const std::string& broker);
   /// Resumes the groups that steps have paused, and corrects mistyped retentions.

@@ -4,7 +4,6 @@
 #include <fstream>
 
 #include "config/config_reader.hpp"
-#include "messages/errors.hpp"
 #include "runtime/deployment/secured_settings.hpp"
 
 namespace cafmq::scenario {
@@ -61,10 +60,10 @@ caf::error real_tier::start_copy(const std::string& replica, const std::string& 
                     .port = broker_port,
                     .address = "127.0.0.1",
                     .store = cluster_files::store_of(name)};
-  client_config own;
-  own.namesrv_addr = {cluster_files::address_at(name_server_port)};
+  last_name_server_ = cluster_files::address_at(name_server_port);
+  const site_wiring site{{last_name_server_}};
   const auto file = cluster_.files().file_of(name);
-  write_private_file(file, wired_text(settings_text(values), wiring, {own.namesrv_addr}));
+  write_private_file(file, wired_text(settings_text(values), wiring, site));
   processes.add_node(name, file, "");
 
   const bool runs = processes.responds(replica);
@@ -75,14 +74,8 @@ caf::error real_tier::start_copy(const std::string& replica, const std::string& 
   if (runs) processes.thaw(replica);
 
   processes.start(name);
-  const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds{30};
-  if (auto problem = processes.await_ready({name}, limit); !problem.empty())
-    return make_error(errc::io_error, std::move(problem));
-  if (processes.master_since(name)) return {};
-  const client through{own, client_callbacks{.log = [](const log_line&) {}}};
-  const auto led = admin{through}.force_promote({values.broker.broker_name}, 0,
-                                                cluster_files::address_at(broker_port));
-  return led ? caf::error{} : make_error(led.code(), led.message());
+  last_copy_ = {{}, {values.broker.broker_name}, 0, cluster_files::address_at(broker_port)};
+  return {};
 }
 
 } // namespace cafmq::scenario

@@ -10,6 +10,10 @@ class real_tier final : public tier_steps {
 public:
   explicit real_tier(real_cluster& cluster) : cluster_(cluster) {}
 
+  /// The broker that `runCopy` has started last. It may wait for the slaves of its original.
+  const broker_info& last_copy() const { return last_copy_; }
+  const std::string& last_name_server() const { return last_name_server_; }
+
 private:
   std::string folder_of(const std::string& replica,
                         const std::optional<std::string>& location) override;
@@ -22,6 +26,8 @@ private:
   std::string path_of(const std::optional<std::string>& location) const;
 
   real_cluster& cluster_;
+  broker_info last_copy_;
+  std::string last_name_server_;
 };
 
 } // namespace cafmq::scenario
