@@ -18,7 +18,8 @@ metadata_change each_kind() {
           pop_changes{{"a"}, {{{queue, 1, 2, {9}, {{{4}, 2, 77, UINT32_MAX}}}, {{3}}}}, {queue}},
           save_owners{{"a"}, {{queue, {"client"}, true}}},
           shared_settings{{{"broker.drainTo", "b"}}},
-          log_expiry{{4'096}, 5}};
+          log_expiry{{4'096}, 5},
+          cut_changes{{{3, 77}}, {{{"a"}, queue, {"client"}, true, 3, {512}}}}};
 }
 
 TEST_CASE("metadata_records: each kind of entry is read as it was written") {
@@ -41,6 +42,7 @@ TEST_CASE("metadata_records: each kind of entry is read as it was written") {
   CHECK(std::get<save_owners>((*read)[6]).owners == std::get<save_owners>(written[6]).owners);
   CHECK(is_same(7, std::get<shared_settings>(written[7])));
   CHECK(is_same(8, std::get<log_expiry>(written[8])));
+  CHECK(is_same(9, std::get<cut_changes>(written[9])));
 }
 
 TEST_CASE("metadata_records: the stored format stays, and later releases may add to it") {
