@@ -111,7 +111,13 @@ TEST_CASE("D24: an empty master goes on waiting for a slave that the name server
   CHECK(s.status("a").replication.duty == broker_duty::joining);
   s.start_and_wait("b");
   CHECK(s.status("a").replication.duty == broker_duty::leading);
-  CHECK(s.status("a").store.log_max == end);
+  // It has the whole log, and has added only the cut of a master that began empty.
+  const auto segment = s.disk("a").open("commitlog/00000000000000000000");
+  REQUIRE(segment);
+  const auto added = check_record((*segment)->view().subspan(static_cast<std::size_t>(end.value)));
+  REQUIRE(added.kind == record_kind::valid);
+  CHECK(added.record.body.find(R"([["cuts",)") != std::string_view::npos);
+  CHECK(s.status("a").store.log_max.value == end.value + added.size);
 }
 
 TEST_CASE("D24: the longest log wins, also behind a record that all replicas have damaged") {
