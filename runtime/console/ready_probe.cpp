@@ -10,7 +10,9 @@ std::string probe_console(const std::string& host, const console_config& console
   const auto origin =
     (console.use_tls ? "https://" : "http://") + host + ":" + std::to_string(console.listen_port);
   httplib::Client connection{origin};
+#ifdef CPPHTTPLIB_OPENSSL_SUPPORT
   connection.enable_server_certificate_verification(false);
+#endif
   connection.set_connection_timeout(limit_seconds);
   connection.set_read_timeout(limit_seconds);
   const auto response = connection.Get(path);

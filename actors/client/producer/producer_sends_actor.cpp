@@ -25,7 +25,7 @@ sent_message sent_message_of(const send_result& result) {
 caf::error encode_send(outgoing_run& run, producer_parts& parts, const actor_send& send) {
   auto& encoder = parts.encoder;
   if (send.is_batch) {
-    if (auto checked = encoder.check(send.messages); !checked) return std::move(checked.error());
+    if (auto checked = encoder.check(send.messages); !checked) return checked.error();
     encoder.encode_into(run, send.messages, parts.clock());
     return {};
   }
