@@ -190,6 +190,14 @@ last_look performance::settle(std::chrono::milliseconds limit) {
     return lost + left;
   };
   auto problem = await(&performance::unstored, limit + longest_delay(story_));
+  // A corrected retention brings its messages back at the next retention check.
+  if (has_step(story_, {deed::mistype_retention})) {
+    std::chrono::milliseconds interval{0};
+    for (const auto& one : story_.brokers)
+      interval = std::max(
+        interval, cluster_.files().nodes().of(one.name)->broker.store.clean_resource_interval);
+    pass_until(now() + interval + std::chrono::seconds{3});
+  }
   applications_.finish(2 * limit); // official clients need several route polls and rebalances
   if (problem.empty()) problem = await(&performance::unquiet, limit);
   auto seen = look_->all(groups(), active_name_servers());
