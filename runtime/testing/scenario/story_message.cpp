@@ -107,6 +107,11 @@ std::string message_of(std::string_view body) {
   return std::string{body.substr(0, end)};
 }
 
+std::string stored_message_of(std::string_view body, std::string_view properties) {
+  const auto name = message_of(body);
+  return !name.empty() && properties.ends_with('\0') ? name + " with torn properties" : name;
+}
+
 std::int64_t number_of(std::string_view message) {
   const auto digits = message.substr(message.rfind(' ') + 1);
   std::int64_t number = 0;

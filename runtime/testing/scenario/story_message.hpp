@@ -42,6 +42,8 @@ std::string answer_for(const std::string& message);
 bool is_forgotten(std::int64_t number);
 /// The message that a body is of: `shop 17`; empty: it begins otherwise.
 std::string message_of(std::string_view body);
+/// Likewise for a record of a store. One with torn properties is a message that nobody has sent.
+std::string stored_message_of(std::string_view body, std::string_view properties);
 /// The number in it; 0: there is none.
 std::int64_t number_of(std::string_view message);
 

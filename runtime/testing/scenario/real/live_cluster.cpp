@@ -54,7 +54,7 @@ void read_queue(const cluster_questions& cluster, const broker_info& broker,
     std::uint32_t at = 0;
     for_each_record(answer.records.span(), [&](const record_view& record) {
       const received_message message{answer.records, at, nullptr};
-      found[record.offset] = message_of(message.body());
+      found[record.offset] = stored_message_of(message.body(), record.properties);
       at += static_cast<std::uint32_t>(record.size);
     });
     for (auto& [offset, message] : found)

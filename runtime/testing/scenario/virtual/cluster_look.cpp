@@ -68,7 +68,8 @@ void add_messages(deterministic_system& system, const broker_handle& broker,
       pass_damaged(checked.record.offset);
       const auto at = static_cast<std::uint32_t>(rest.data() - records.data());
       const received_message message{answer->records, at, nullptr}; // unpacks large bodies
-      found.push_back({place_of(name, queue, next), message_of(message.body())});
+      found.push_back({place_of(name, queue, next),
+                       stored_message_of(message.body(), checked.record.properties)});
       next = next + 1;
       rest = rest.subspan(static_cast<std::size_t>(checked.size));
     }
