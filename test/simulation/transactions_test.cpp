@@ -243,6 +243,20 @@ TEST_CASE_FIXTURE(transaction_stage, "X8: a rollback after a crash does not deny
   CHECK(open() == 0);
 }
 
+TEST_CASE_FIXTURE(transaction_stage, "X7: a commit without its note is found without a producer") {
+  const auto a = send_half("orders", 0, "a");
+  const auto b = send_half("orders", 0, "b");
+  CHECK(commit("a", a) == transaction_end::committed);
+  kill_broker("broker-a");
+  start_broker();
+  pass(10s);
+  REQUIRE(open() == 2);
+  pass(1min);
+  CHECK(open() == 1);
+  CHECK(commit("b", b) == transaction_end::committed);
+  CHECK(bodies() == std::multiset<std::string>{"a", "b"});
+}
+
 TEST_CASE("X8: what was parked just before a crash is parked once, and stays parked") {
   for (const auto late :
        {transaction_state::unknown, transaction_state::commit, transaction_state::rollback}) {

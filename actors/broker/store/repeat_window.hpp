@@ -17,7 +17,7 @@ public:
 
   /// Within this time the log records a delivery as done.
   static constexpr std::chrono::seconds recorded_within{2};
-  /// The search looks back no further.
+  /// By then the master has looked up which of them were committed.
   static constexpr std::chrono::hours inherited_max{1};
 
   void note_delivery(log_position at, time_point now) {

@@ -48,7 +48,46 @@ void search_on(pointer self, const std::shared_ptr<search>& open) {
       [=](const caf::error&) { open->then(std::nullopt); });
 }
 
+/// One after the other, the last first. They are named by their first offsets.
+void settle_inherited(pointer self, const std::shared_ptr<std::vector<queue_offset>>& rest) {
+  if (rest->empty()) return settle_inherited_later(self, std::chrono::minutes{10});
+  const auto first = rest->back();
+  rest->pop_back();
+  const auto next = [=] { self->send(self, recovery_step{[=] { settle_inherited(self, rest); }}); };
+  const auto settle = [=](std::optional<transaction_end> earlier) {
+    const auto now = self->state.table.find(first);
+    if (earlier == transaction_end::committed && now.end == transaction_end::open && !now.is_held) {
+      self->state.table.hold(now.at);
+      self->state.table.end(now.at, first, transaction_end::committed);
+      note_soon(self);
+    }
+    next();
+  };
+  const auto found = self->state.table.find(first);
+  if (found.end != transaction_end::open) return next();
+  const auto was_read = std::make_shared<bool>(false);
+  const auto look_up = [=](const record_view& half) {
+    *was_read = true;
+    find_earlier_outcome(self, half, transaction_state::rollback, settle);
+  };
+  read(self, {half_topic, {found.at}, look_up, [=](bool) {
+                if (!*was_read) next();
+              }});
+}
+
 } // namespace
+
+void settle_inherited_later(pointer self, std::chrono::minutes after) {
+  if (!self->state.table.knows_one_before(self->state.parts.former_end)) return;
+  const auto start = [self] {
+    const auto& table = self->state.table;
+    const auto inherited = std::make_shared<std::vector<queue_offset>>();
+    for (const auto& one : table.known(static_cast<std::size_t>(table.open_count())))
+      if (one.half < self->state.parts.former_end) inherited->push_back(one.half);
+    settle_inherited(self, inherited);
+  };
+  self->delayed_send(self, after, recovery_step{start});
+}
 
 void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
                           std::function<void(std::optional<transaction_end>)> then) {

@@ -273,6 +273,7 @@ void read_open(pointer self) {
   std::erase_if(wanted, [&](queue_offset one) { return one >= state.parts.former_end; });
   if (wanted.empty()) {
     state.has_begun = true;
+    settle_inherited_later(self, std::chrono::minutes{1});
     note_soon(self);
     look_later(self);
     return;

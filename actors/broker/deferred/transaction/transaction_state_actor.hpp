@@ -108,6 +108,10 @@ void confirm(pointer self, const std::shared_ptr<decisions>& all);
 void find_earlier_outcome(pointer self, const record_view& half, transaction_state wanted,
                           std::function<void(std::optional<transaction_end>)> then);
 
+/// Ends the open transactions that the former master has committed without a note. Their producers
+/// may stay away until the committed message has expired, and would then commit it again.
+void settle_inherited_later(pointer self, std::chrono::minutes after);
+
 /// Stores an operator's decision about a parked message, after which that may expire.
 caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request);
 

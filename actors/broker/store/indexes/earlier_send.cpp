@@ -34,7 +34,13 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
     const auto hash = index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value))));
     auto found = contents.index.find(
       {hash, std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max, chain_steps_max});
-    return found ? std::move(*found) : std::vector<log_position>{};
+    if (!found) return {};
+    // A former master's last deliveries are at the end of the log, whatever its clock said.
+    if (batch.was_accepted)
+      if (const auto last =
+            contents.index.find_in_newest({hash, 0, INT64_MAX, same_hash_max, chain_steps_max}))
+        found->insert(found->end(), last->begin(), last->end());
+    return std::move(*found);
   }
   std::vector<log_position> positions;
   const auto add_newest = [&](const stored_queue& queue) {

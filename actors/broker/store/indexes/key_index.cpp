@@ -304,6 +304,19 @@ caf::expected<std::vector<log_position>> key_index::find(const index_query& quer
   return found;
 }
 
+caf::expected<std::vector<log_position>> key_index::find_in_newest(const index_query& query) const {
+  std::vector<log_position> found;
+  for (std::size_t age = 1; age <= 2; ++age) {
+    std::unique_lock lock{mutex_};
+    if (age > files_.size()) break;
+    const auto chain = files_[files_.size() - age].index->chain(query.hash);
+    lock.unlock();
+    if (!chain) return chain.error();
+    if (auto searched = chain->find(query, found); !searched) return searched.error();
+  }
+  return found;
+}
+
 caf::error too_long_search() {
   return make_error(errc::invalid_parameter,
                     "the search by key has examined " + std::to_string(index_query{}.steps_left)

@@ -173,6 +173,8 @@ public:
                                                 wall_time_ms end, std::size_t count_max) const;
   /// The same, but where it runs out of steps it returns what it has found.
   caf::expected<std::vector<log_position>> find(const index_query& query) const;
+  /// Reads only the newest file and the one before it, so it needs no range of times.
+  caf::expected<std::vector<log_position>> find_in_newest(const index_query& query) const;
 
 private:
   friend class key_index_scan;

@@ -105,6 +105,17 @@ TEST_CASE("D13: a message that waited in a broker for hours is found, too") {
   CHECK(found->receipt.first_offset == delivered.first_offset);
 }
 
+TEST_CASE("T2: a delivery is found although the clock of its master was days behind") {
+  test::store_stage<memory_directory> s;
+  auto delivery = repeated_batch(0, {"a"});
+  delivery.was_accepted = true;
+  s.now = 1'699'000'000'000;
+  s.send(delivery);
+  s.now = 1'700'000'001'000;
+  s.send(repeated_batch(0, {"b"}));
+  CHECK(s.store->find_earlier(delivery));
+}
+
 TEST_CASE("D13: a batch that a crash has torn is completed, while nothing came behind it") {
   test::store_stage<memory_directory> s;
   s.send(repeated_batch(0, {"before"}));
