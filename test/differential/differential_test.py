@@ -6,7 +6,7 @@ Needs a JDK 17 and Maven, or Apache's jars in ROCKETMQ_LIB. The gRPC cases also 
 """
 
 import fnmatch
-import re
+import json
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -103,9 +103,13 @@ def differences(theirs, ours):
 
 
 def documented():
-    """The patterns in the last column of the tables."""
-    rows = [line for line in DOCS.read_text().splitlines() if line.startswith("| ")]
-    return [pattern for row in rows for pattern in re.findall(r"`([^`]+)`", row.split(" | ")[-1])]
+    """The patterns of the rows in the manual's tables."""
+    sections = [text.splitlines() for text in DOCS.read_text().split("\n## ")[1:] if "\n| Subject |" in text]
+    rows = {f"{title}: {line[2:].split(' | ')[0]}" for title, *lines in sections for line in lines
+            if line.startswith("| ") and not line.startswith(("| Subject |", "| --- |"))}
+    patterns = json.loads((ROOT / "test/differential/differences.json").read_text())
+    assert rows == patterns.keys(), f"{DOCS.name} and differences.json must have the same rows"
+    return [pattern for row in patterns.values() for pattern in row]
 
 
 def compare(chosen):
