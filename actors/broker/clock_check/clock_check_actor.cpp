@@ -39,7 +39,7 @@ struct state {
 
   clock_check_parts parts;
   broker_handle broker;
-  caf::response_promise new_master; ///< waits for the first reading
+  caf::response_promise new_master; ///< waits until `is_decided`
   std::set<std::string> asked;      ///< addresses, in this round
   std::set<std::int64_t> answered;  ///< replicas, since the start
   std::chrono::milliseconds interval = interval_first;
@@ -47,6 +47,14 @@ struct state {
 };
 
 using pointer = caf::stateful_actor<state>*;
+
+/// Another clock agrees, or a third one says which is right.
+bool is_decided(pointer self) {
+  const auto& own = self->state;
+  return own.answered.size() > 1
+         || (!own.answered.empty()
+             && own.parts.clocks->confirmed(own.parts.machine_clock(), self->clock().now()));
+}
 
 void report(pointer self) {
   auto& parts = self->state.parts;
@@ -80,7 +88,8 @@ void take(pointer self, const std::string& address, const broker_status& status)
   parts.replicas[id] = address;
   parts.clocks->note(id, status.machine.clock, self->clock().now());
   const bool is_first = self->state.answered.insert(id).second && self->state.answered.size() == 1;
-  if (self->state.new_master.pending()) self->state.new_master.deliver(await_second_clock{});
+  if (self->state.new_master.pending() && is_decided(self))
+    self->state.new_master.deliver(await_second_clock{});
   if (!is_first) report(self); // the third clock is usually about to arrive
   ask_peers_of(self, status.replication);
 }
@@ -118,7 +127,7 @@ void run_round(pointer self) {
 
 caf::result<await_second_clock> await_reading(pointer self, const await_second_clock& request) {
   auto& own = self->state;
-  if (!own.answered.empty()) return await_second_clock{};
+  if (is_decided(self)) return await_second_clock{};
   if (own.new_master.pending()) own.new_master.deliver(await_second_clock{}); // of an earlier epoch
   own.new_master = self->make_response_promise();
   own.asked.clear();
