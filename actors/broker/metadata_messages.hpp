@@ -25,7 +25,8 @@ struct append_metadata {
 };
 
 /// Response: `send_receipt` with the status that a send would get whose record ends the log now.
-/// Error: outcome_unknown.
+/// Errors: outcome_unknown; with `until_safe_from_elections` also io_error, if the master's disk is
+/// full or failing and the log lacks the change.
 struct confirm_log {
   bool lacks_change = false; ///< what is to be confirmed is only in this replica's files
   std::chrono::milliseconds patience{0}; ///< how long it waits for minInSyncReplicas to be reached

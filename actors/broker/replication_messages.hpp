@@ -16,6 +16,7 @@ struct log_health {
   bool refuses = false; ///< the disk is full or failing
   /// Delayed or transactional messages are stored in their queues, but hidden until replicated.
   bool hides_deliveries = false;
+  bool withholds_grants = false; ///< a lock or a start position waits for replicas
 };
 
 /// Answered when `set` has every record that was acknowledged before it was required. Response:

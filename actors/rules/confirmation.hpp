@@ -1,9 +1,15 @@
 #pragma once
 
+#include <chrono>
+
 #include "messages/errors.hpp"
 #include "messages/producing.hpp"
 
 namespace cafmq {
+
+/// The `patience` with which a master with controllers confirms a lock or a start position. It does
+/// not wait for minInSyncReplicas, but until no replica can be elected without the record.
+inline constexpr std::chrono::milliseconds until_safe_from_elections{-1};
 
 /// D27: a confirmation means what SEND_OK means. Error: outcome_unknown, if the receipt says that
 /// the record is on too few replicas.

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/store_view.hpp"
+#include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/type_ids.hpp"
@@ -176,6 +177,99 @@ TEST_CASE("D31: slaves that were both away can be elected without their master")
     s.freeze("3", false);
     CHECK(s.resumes_within(3s));
     CHECK(s.has_all_acknowledged());
+  }
+}
+
+/// A remoting consumer that locks the first queue.
+struct orderly_member {
+  three_replicas& cluster;
+  client_id client;
+  simulation::probe probe = cluster.system.spawn_probe();
+
+  void join() {
+    join_consumer_group request;
+    request.group = {"billing"};
+    request.client = client;
+    request.subscriptions = {{{"orders"}, "*", 0}};
+    request.sharing.strategy = choosing_strategy;
+    cluster.system.send_from(probe, cluster.broker(cluster.master()), request);
+    cluster.system.advance(500ms);
+    REQUIRE(probe.last<group_joined>());
+  }
+  bool locks_within(milliseconds limit) {
+    cluster.system.send_from(probe, cluster.broker(cluster.master()),
+                             lock_queues{{"billing"}, client, {{{"orders"}, {0}}}});
+    cluster.system.advance(limit);
+    const auto held = probe.last<locked_queues>();
+    return held && !held->queues.empty();
+  }
+};
+
+TEST_CASE("O3: a lock that a master grants without its slaves survives its failure") {
+  three_replicas s;
+  orderly_member first{s, {"first"}};
+  first.join();
+  s.kill("2");
+  s.kill("3");
+  REQUIRE(first.locks_within(12s));
+  CHECK(s.agreed().in_sync.size() == 1);
+  s.kill("1");
+  for (const auto* one : {"2", "3", "1"}) {
+    REQUIRE_FALSE(s.start(one));
+    s.system.advance(4s);
+  }
+  orderly_member second{s, {"second"}};
+  second.join();
+  CHECK_FALSE(second.locks_within(1s));
+  s.system.advance(60s);
+  second.join();
+  CHECK(second.locks_within(1s));
+}
+
+TEST_CASE("O3: no lock is granted while a replica without it can be elected") {
+  three_replicas s;
+  orderly_member member{s, {"first"}};
+  member.join();
+  std::pair<std::string, std::string> link{"2", "3"};
+  SUBCASE("no replica reaches another") {}
+  SUBCASE("the master is isolated") { link = {"1", "controller"}; }
+  const auto cut_all = [&](bool is_cut) {
+    s.cut("1", "2", is_cut);
+    s.cut("1", "3", is_cut);
+    s.cut(link.first, link.second, is_cut);
+  };
+  cut_all(true);
+  CHECK_FALSE(member.locks_within(20s));
+  cut_all(false);
+  REQUIRE(s.resumes_within(30s));
+  member.join();
+  CHECK(member.locks_within(1s));
+}
+
+TEST_CASE("O3: slaves that run but cannot copy leave the in-sync set for a new lock") {
+  three_replicas s;
+  for (const auto* one : {"2", "3"})
+    s.disk(one).now.bytes_left = 0;
+  orderly_member member{s, {"first"}};
+  member.join();
+  CHECK_FALSE(member.locks_within(32s));
+  CHECK(s.agreed().in_sync.size() == 1);
+  CHECK(member.locks_within(1s));
+  for (const auto* one : {"2", "3"})
+    s.disk(one).now.bytes_left = -1;
+  CHECK(s.resumes_within(30s));
+}
+
+TEST_CASE("O3: locks are granted when all disks are full") {
+  for (const int percent : {92, 99}) {
+    three_replicas s;
+    for (const auto* one : {"2", "3", "1"})
+      s.disk(one).now.used_percent = percent;
+    s.system.advance(45s);
+    REQUIRE_FALSE(s.is_acknowledged());
+    orderly_member member{s, {"first"}};
+    member.join();
+    CHECK(member.locks_within(percent == 92 ? 1s : 7s));
   }
 }
 

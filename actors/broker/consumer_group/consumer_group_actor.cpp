@@ -47,9 +47,15 @@ progress_machine::connection connection_of_sender(pointer self) {
 void share_out(pointer self) {
   auto& state = self->state;
   state.is_rebalance_due = false;
-  state.machine.rebalance(state.queues, self->clock().now());
+  const bool withholds_queues = state.machine.rebalance(state.queues, self->clock().now());
   apply_effects(self);
   watch_deadline(self);
+  if (!withholds_queues || std::exchange(state.waiters.has_rebalance, true)) return;
+  await_grants(self, [=](const caf::error& why) {
+    self->state.waiters.has_rebalance = false;
+    if (!why) return schedule_rebalance(self);
+    self->delayed_send(self, std::chrono::seconds{1}, rebalance{});
+  });
 }
 
 /// The group's topics are others: asks the broker for their queues.
@@ -198,8 +204,13 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   apply_effects(self);
   watch_deadline(self);
   const auto held = [=] { return self->state.machine.confirmed_locks(who, request.queues); };
-  if (waits) return respond_when_granted(self, held);
-  return held();
+  if (!waits) return held();
+  auto promise = self->make_response_promise<locked_queues>();
+  await_grants(self, [=](const caf::error& why) mutable {
+    // A new lock that has to wait must not cost the client those that it renews.
+    why&& code_of(why) != errc::system_busy ? promise.deliver(why) : promise.deliver(held());
+  });
+  return promise;
 }
 
 void take_queues(pointer self, const topic_queues_changed& changed) {

@@ -82,6 +82,7 @@ struct waiting_requests {
   std::map<reset_table::ticket, log_waiter> for_reset;
   std::map<std::uint64_t, log_waiter> for_log;
   std::uint64_t last_number = 0;
+  bool has_rebalance = false; ///< one of `for_log` runs the allocation again
 };
 
 /// Of a lite group, as of its last request.

@@ -14,8 +14,10 @@ namespace cafmq::consumers {
 
 namespace {
 
-/// Controllers replace a master that has lost its slaves or its disk in less time, if they can.
+/// Controllers replace a master that has lost its disk in less time, if they can.
 constexpr std::chrono::seconds failover_time{6};
+/// Stopped slaves leave the in-sync set in less time.
+constexpr std::chrono::seconds grant_wait_max{12};
 constexpr std::chrono::milliseconds confirmation_interval{500};
 
 std::uint64_t save_and_add_waiter(pointer self, log_waiter done) {
@@ -31,10 +33,10 @@ void finish_waiter(pointer self, std::uint64_t number, const caf::error& why) {
   if (auto waiter = self->state.waiters.for_log.extract(number)) waiter.mapped()(why);
 }
 
-auto request_confirmation(pointer self) {
+auto request_confirmation(pointer self, confirm_metadata how = {}) {
   return make_request(self,
                       caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
-                      caf::infinite, confirm_metadata{});
+                      caf::infinite, how);
 }
 
 } // namespace
@@ -67,21 +69,31 @@ void retry_grants(pointer self, const confirm_again& attempt) {
     self->state.machine.confirm_grants(attempt.grants);
     finish_waiter(self, attempt.waiter, {});
   };
-  request_confirmation(self).then(
+  const auto fail = [=](errc code, const std::string& reason) {
+    finish_waiter(self, attempt.waiter,
+                  make_error(code, "the state of group " + self->state.parts.group.value
+                                     + " is not confirmed; try again: " + reason));
+  };
+  const auto retries_for = [=](std::chrono::seconds limit) {
+    if (self->clock().now() >= attempt.since + limit) return false;
+    self->delayed_send(self, confirmation_interval, attempt);
+    return true;
+  };
+  const bool has_elections = self->state.pops.has_successor;
+  confirm_metadata how;
+  if (has_elections) how.patience = until_safe_from_elections;
+  request_confirmation(self, how).then(
     [=](const send_receipt& receipt) {
-      const bool may_fail_over =
-        self->state.pops.has_successor && self->clock().now() < attempt.since + failover_time;
-      if (!refusal_in(receipt) || !may_fail_over) return grant();
-      self->delayed_send(self, confirmation_interval, attempt);
+      if (!refusal_in(receipt) || !has_elections) return grant();
+      if (!retries_for(grant_wait_max))
+        fail(errc::system_busy, "a replica that lacks it could be elected");
     },
     [=](const caf::error& why) {
       // A slave that acts for its master cannot write the log at all.
       const auto& is_copy = self->state.parts.past.is_copy;
-      if (is_copy && is_copy() && !self->state.pops.has_successor) return grant();
-      finish_waiter(
-        self, attempt.waiter,
-        make_error(errc::outcome_unknown, "the state of group " + self->state.parts.group.value
-                                            + " is not confirmed; try again: " + sentence(why)));
+      if (is_copy && is_copy() && !has_elections) return grant();
+      if (code_of(why) != errc::io_error) return fail(errc::outcome_unknown, sentence(why));
+      if (!retries_for(failover_time)) grant();
     });
 }
 

@@ -10,9 +10,10 @@ namespace cafmq::consumers {
 /// changes. Errors: io_error, outcome_unknown.
 void await_stored(pointer self, log_waiter done);
 
-/// The same for locks, start positions and first pops. Consumers continue without replicas and on a
-/// full disk, so these also succeed if the log cannot confirm them and no failover follows.
-/// Error: outcome_unknown, if this replica may no longer be the master.
+/// For locks, start positions and first pops: calls `done` when they are synced, and no replica can
+/// be elected without them. So that consumers continue, it also succeeds unconfirmed if there are
+/// no controllers, or if the disk is exhausted and no failover follows. Errors: system_busy, after
+/// a long wait; outcome_unknown, if this may no longer be the master.
 void await_grants(pointer self, log_waiter done);
 void retry_grants(pointer self, const confirm_again& attempt);
 

@@ -24,13 +24,10 @@ progress_machine::progress_machine(const broker_config& config, group_name group
       membership_(config),
       owners_({config.queue_release_timeout, lock_time_}, facts_.clock() * revisions_per_ms),
       offsets_(offsets, facts_.past), saved_owners_(owners) {
-  for (const auto& one : owners)
-    if (is_reset_mark(one)) resets_.raise_generation(one.queue);
+  resets_.restore(owners);
   if (std::erase_if(owners, is_reset_mark) > 0) inherited_resets_at_ = facts_.clock();
   carried_ = carried_positions{group_, facts_, owners};
   if (owners.empty()) return;
-  for (const auto& one : owners)
-    resets_.track(one.client);
   const former_owners::time_limits limits{.locked = lock_time_};
   former_ = former_owners{owners, limits, now};
   effects_.rebalance_after.push_back(limits.settling);
@@ -87,6 +84,10 @@ void progress_machine::resume(const group_member& who, const join_consumer_group
 void progress_machine::hear(const group_member& who, time_point now) {
   owners_.hear(who, now);
   membership_.hear(who.client, who.process, now);
+  if (resets_.empty()) return;
+  const auto member = membership_.members().find(who.client);
+  if (member != membership_.members().end() && member->second.sender == who.process)
+    effects_.needs_save |= resets_.hear(who.client);
 }
 
 bool progress_machine::leave(const group_member& who, time_point now) {
@@ -136,6 +137,7 @@ std::vector<group_member> progress_machine::expire_members(time_point now) {
   // Saved locks expire, too. Otherwise each new master would wait for their owners.
   effects_.needs_save |=
     membership_.members().empty() && std::ranges::any_of(saved_owners_, &queue_owner::is_locked);
+  effects_.needs_save |= resets_.expire(facts_.bounds);
   return silent;
 }
 
@@ -202,8 +204,8 @@ std::optional<std::vector<queue_owner>> progress_machine::take_changed_owners(ti
   std::erase_if(all, [&](const queue_owner& one) { return former_locks.contains(one.queue); });
   for (const auto& [queue, client] : former_locks)
     all.push_back({queue, client, true});
-  for (const auto& queue : resets_.unowned())
-    all.push_back({queue, {}});
+  const auto marks = resets_.marks(all);
+  all.insert(all.end(), marks.begin(), marks.end());
   // A mark comes first, so that earlier releases take the real owner behind it.
   std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
     return x.queue != y.queue ? x.queue < y.queue : is_reset_mark(x) && !is_reset_mark(y);

@@ -99,8 +99,7 @@ public:
   // -- the log (progress_machine.cpp) ------------------------------------------------------------
   std::vector<queue_position> take_changed_offsets() { return offsets_.take_changes(); }
   std::vector<skipped_range> take_skipped() { return std::exchange(skipped_, {}); }
-  /// All owners, if they have changed. An entry without a client marks a queue that nobody has had
-  /// since its reset.
+  /// All owners and `reset_table::marks`, if they have changed.
   std::optional<std::vector<queue_owner>> take_changed_owners(time_point now);
   grant_number last_grant() const { return last_grant_; }
   /// The log has the changes that were taken when `last_grant` was `number`.
@@ -109,7 +108,8 @@ public:
   // -- queues and locks (progress_machine_queues.cpp) --------------------------------------------
   /// Runs the allocation. It waits for the queues of all topics, because a member that returns to
   /// a new machine would otherwise lose its queues for a moment.
-  void rebalance(const cluster_queues& queues, time_point now);
+  /// True: some queues get their new owners only when their start positions are confirmed.
+  bool rebalance(const cluster_queues& queues, time_point now);
   /// Takes the queues whose release is overdue, and claims that were not repeated.
   void expire_owners(time_point now);
   /// Error: as for `claim_queue`.

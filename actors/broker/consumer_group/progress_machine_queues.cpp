@@ -31,9 +31,9 @@ void progress_machine::after_owner_change(const ownership_table::news& reassigne
   effects_.needs_save = effects_.may_have_free_queues = true;
 }
 
-void progress_machine::rebalance(const cluster_queues& queues, time_point now) {
+bool progress_machine::rebalance(const cluster_queues& queues, time_point now) {
   for (const auto& [topic, subscribed] : subscriptions())
-    if (!queues.knows(topic)) return;
+    if (!queues.knows(topic)) return false;
   const auto sharers = membership_.sharers();
   std::vector<group_member> members;
   members.reserve(sharers.size());
@@ -49,8 +49,12 @@ void progress_machine::rebalance(const cluster_queues& queues, time_point now) {
       wanted.insert_or_assign(queue, one->second);
   for (const auto& [queue, target] : resets_.pending())
     wanted.erase(queue);
+  const auto withheld = std::erase_if(wanted, [this](const auto& one) {
+    return new_starts_.contains(one.first) && owners_.owner_of(one.first) != one.second;
+  });
   after_owner_change(owners_.want(members, wanted, now));
   effects_.needs_rebalance |= held.is_passing;
+  return withheld > 0;
 }
 
 void progress_machine::expire_owners(time_point now) {

@@ -1,5 +1,6 @@
 #include "actors/broker/consumer_group/reset_table.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace cafmq {
@@ -40,18 +41,18 @@ void reset_table::forget(const topic_name& topic) {
 void reset_table::track(const client_id& client) {
   if (clients_.contains(client)) return;
   if (clients_.size() >= clients_max) clients_.erase(clients_.begin());
-  clients_.emplace(client, 0);
+  clients_.try_emplace(client);
 }
 
 reset_table::generation reset_table::joined_in(const client_id& client) const {
   const auto known = clients_.find(client);
-  return known == clients_.end() ? 0 : known->second;
+  return known == clients_.end() ? 0 : known->second.joined;
 }
 
 std::vector<local_queue> reset_table::join(const client_id& client) {
   if (queues_.empty()) return {};
   track(client);
-  const auto before = std::exchange(clients_.at(client), last_generation_);
+  const auto before = std::exchange(clients_.at(client).joined, last_generation_);
   std::vector<local_queue> missed;
   for (const auto& [queue, reset] : queues_)
     if (reset.current > before) missed.push_back(queue);
@@ -77,11 +78,53 @@ bool reset_table::may_have_missed(const client_id& client, const local_queue& qu
          && joined_in(client) < reset->second.current;
 }
 
-std::vector<local_queue> reset_table::unowned() const {
-  std::vector<local_queue> result;
-  for (const auto& [queue, reset] : queues_)
-    if (!reset.was_owned) result.push_back(queue);
+bool reset_table::hear(const client_id& client) {
+  const auto known = clients_.find(client);
+  return known != clients_.end()
+         && std::exchange(known->second.heard, last_generation_) != last_generation_;
+}
+
+std::vector<queue_owner> reset_table::marks(const std::vector<queue_owner>& owners) const {
+  auto known_to_all = last_generation_;
+  for (const auto& one : owners) {
+    const auto known = clients_.find(one.client);
+    known_to_all = known == clients_.end() ? 0 : std::min(known_to_all, known->second.heard);
+  }
+  std::vector<queue_owner> result;
+  for (const auto& [queue, reset] : queues_) {
+    const std::size_t count = reset.was_owned && reset.current <= known_to_all ? 2 : 1;
+    result.insert(result.end(), count, queue_owner{queue, {}});
+  }
   return result;
+}
+
+void reset_table::restore(const std::vector<queue_owner>& saved) {
+  std::map<local_queue, int> counts;
+  for (const auto& one : saved)
+    if (one.client.value.empty()) ++counts[one.queue];
+  for (const auto& [queue, count] : counts) {
+    if (count == 1) continue;
+    raise_generation(queue);
+    queues_.at(queue).was_owned = true;
+  }
+  for (const auto& one : saved) {
+    if (one.client.value.empty()) continue;
+    track(one.client);
+    clients_.at(one.client) = {last_generation_, last_generation_};
+  }
+  for (const auto& [queue, count] : counts)
+    if (count == 1) raise_generation(queue);
+}
+
+bool reset_table::expire(const std::function<queue_bounds(const local_queue&)>& bounds) {
+  const auto before = queues_.size();
+  for (auto one = queues_.begin(); one != queues_.end();) {
+    const auto now = bounds(one->first);
+    auto& end = one->second.end;
+    if (!end) end = now.max;
+    one = now.min > *end ? queues_.erase(one) : std::next(one);
+  }
+  return queues_.size() < before;
 }
 
 void reset_table::note_provisional(const provisional_commit& commit) {

@@ -2,12 +2,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <vector>
 
+#include "messages/consuming.hpp"
 #include "messages/groups.hpp"
+#include "messages/replication.hpp"
 
 namespace cafmq {
 
@@ -34,6 +37,8 @@ public:
   /// The requests that have no pending queue any more, each once.
   std::vector<ticket> take_finished();
   void forget(const topic_name& topic);
+  /// No queue has been reset.
+  bool empty() const { return queues_.empty(); }
 
   // -- clients -----------------------------------------------------------------------------------
   /// The client may hold positions from before the resets.
@@ -46,8 +51,19 @@ public:
   bool is_stale(const client_id& client, const local_queue& queue) const;
   /// Whether nobody has had the queue since its reset, and the client has not joined since.
   bool may_have_missed(const client_id& client, const local_queue& queue) const;
-  /// The queues that nobody has had since their reset. The next master must know them.
-  std::vector<local_queue> unowned() const;
+  /// A request over the connection on which it was told of the resets. True: the first since one.
+  bool hear(const client_id& client);
+
+  // -- the log -----------------------------------------------------------------------------------
+  /// The entries to save with `owners`. A mark has no client, and says that the queue was reset. A
+  /// second one says that all of `owners` know that, so the next master moves only other clients.
+  /// Release 1.3 reads two as one, and moves all.
+  std::vector<queue_owner> marks(const std::vector<queue_owner>& owners) const;
+  /// From saved owners and marks.
+  void restore(const std::vector<queue_owner>& saved);
+  /// Forgets the resets of queues whose messages of that time have all expired, so that an old
+  /// position can neither skip nor repeat any. Call it regularly. True: there were some.
+  bool expire(const std::function<queue_bounds(const local_queue&)>& bounds);
 
   // -- commits of an unknown generation ----------------------------------------------------------
   /// A remoting consumer can commit before its heartbeat, which is also what a tool does.
@@ -68,6 +84,13 @@ private:
     std::set<client_id> owners{}; ///< in this generation, of those that have not joined in it
     bool was_owned = false;
     std::optional<provisional_commit> provisional{};
+    std::optional<queue_offset> end{}; ///< of the queue, at the first `expire`
+  };
+
+  /// `last_generation_` at its last `join` and `hear`.
+  struct tracked_client {
+    generation joined = 0;
+    generation heard = 0;
   };
 
   generation joined_in(const client_id& client) const;
@@ -75,7 +98,7 @@ private:
   std::map<local_queue, queue_offset> pending_;
   std::map<ticket, std::set<local_queue>> requests_; ///< with their pending queues
   std::map<local_queue, reset_queue> queues_;
-  std::map<client_id, generation> clients_; ///< `last_generation_` at their last join
+  std::map<client_id, tracked_client> clients_;
   ticket last_ticket_ = 0;
   generation last_generation_ = 0;
 };

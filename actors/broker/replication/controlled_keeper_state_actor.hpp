@@ -58,7 +58,8 @@ struct controlled_keeper_state {
 
   std::optional<log_extent> log; ///< as it was when the last report went out
   disk_watch disk;
-  std::optional<time_point> hiding_since; ///< as in `log_health::hides_deliveries`
+  std::optional<time_point> hiding_since;      ///< as in `log_health::hides_deliveries`
+  std::optional<time_point> withholding_since; ///< as in `log_health::withholds_grants`
   std::string log_id;
   bool reads_log_id = false;
   std::vector<known_replica> replicas; ///< as the controllers have told last

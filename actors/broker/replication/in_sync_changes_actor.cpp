@@ -9,9 +9,12 @@ namespace cafmq::controlled_keeper {
 
 namespace {
 
-/// How long due timers and committed transactions wait for stopped slaves, which are then dropped
-/// from the in-sync set and can no longer be elected.
+/// How long due timers, committed transactions and new consumers wait for stopped slaves, which are
+/// then dropped from the in-sync set and can no longer be elected.
 constexpr std::chrono::seconds delivery_patience{10};
+/// The same for new consumers and slaves that run but do not copy. If one of those could lead, it
+/// would be the master by then.
+constexpr std::chrono::seconds grant_patience{30};
 
 /// A quorum needs replicas that obey fences, and controllers that count votes.
 sync_members::policy policy_of(pointer self) {
@@ -30,9 +33,13 @@ sync_members::policy policy_of(pointer self) {
     result.quorum = std::max(state.config.min_in_sync_replicas, 2);
   const auto slaves = std::ranges::count_if(
     state.replicas, [&](const auto& one) { return one.id != state.config.broker_id; });
-  if (slaves > 1) result.members_min = static_cast<std::size_t>(state.config.min_in_sync_replicas);
-  result.drops_stopped =
-    state.hiding_since && self->clock().now() - *state.hiding_since >= delivery_patience;
+  const auto has_lasted = [now = self->clock().now()](const auto& since, auto limit) {
+    return since && now - *since >= limit;
+  };
+  if (slaves > 1 && !has_lasted(state.withholding_since, grant_patience))
+    result.members_min = static_cast<std::size_t>(state.config.min_in_sync_replicas);
+  result.drops_stopped = has_lasted(state.hiding_since, delivery_patience)
+                         || has_lasted(state.withholding_since, delivery_patience);
   return result;
 }
 

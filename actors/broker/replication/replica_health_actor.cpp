@@ -74,10 +74,11 @@ replica_condition condition_of(pointer self) {
 void take_health(pointer self, const log_health& health) {
   auto& state = self->state;
   state.log = health.log;
-  if (!health.hides_deliveries)
-    state.hiding_since.reset();
-  else if (!state.hiding_since)
-    state.hiding_since = self->clock().now();
+  const auto track = [now = self->clock().now()](auto& since, bool holds) {
+    since = holds ? std::optional{since.value_or(now)} : std::nullopt;
+  };
+  track(state.hiding_since, health.hides_deliveries);
+  track(state.withholding_since, health.withholds_grants);
 }
 
 void probe_peers(pointer self, bool is_wanted) {

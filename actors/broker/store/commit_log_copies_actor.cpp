@@ -41,7 +41,8 @@ std::optional<std::string> commit_log_state::replica_shortage() const {
 
 log_health commit_log_state::health() {
   return {store().extent(), store().refusal().has_value(),
-          has_led && deliveries_end > store().view()->confirmed_end()};
+          has_led && deliveries_end > store().view()->confirmed_end(),
+          has_led && may_store() && grants_end > copies.copied()};
 }
 
 /// Answers a send that is stored, once it has the copies that it needs.
@@ -167,7 +168,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
     is_copy = true;
     deleter.forget_failure();
     has_led = false;
-    deliveries_end = {};
+    deliveries_end = grants_end = {};
     repeats = {};
     store().hold_back(true);
     copies.end([this](waiting_send& send) { answer(send, copy_verdict::unknown); });

@@ -34,6 +34,11 @@ caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& reque
   if (is_copy)
     return make_error(errc::outcome_unknown, "this broker is no longer the master; the change may "
                                              "or may not have reached its successor");
+  if (request.patience == until_safe_from_elections && copies.rule() != copy_rule::none) {
+    grants_end = store().end();
+    if (const auto reason = store().refusal(); reason && request.lacks_change && may_store())
+      return make_error(errc::io_error, *reason);
+  }
   if (request.lacks_change && copies.rule() != copy_rule::none)
     return send_receipt{send_status::slave_not_available, {}, {}};
   waiting_send waiter{self->make_response_promise<send_receipt>(), {}, store().end(), true, now()};

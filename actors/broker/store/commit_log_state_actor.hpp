@@ -92,6 +92,7 @@ struct commit_log_state {
   copy_waiters<waiting_send> copies; // sends that are stored, and not acknowledged yet
   bool expiry_due = false;           // a reminder is under way
   log_position deliveries_end;       // behind the last message that had waited in this broker
+  log_position grants_end;           // behind the last lock or start position
   repeat_window repeats;
   log_source_handle source;                       // lets slaves copy; null: there are none
   std::vector<std::function<void()>> log_changes; // they wait for all background work

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/rules/confirmation.hpp"
 #include "messages/copying.hpp"
 
 namespace cafmq {
@@ -60,11 +61,12 @@ public:
   }
 
   /// `has_lease`: nobody else can be the master now. `patience`: how long missing replicas are
-  /// waited for.
+  /// waited for, or `until_safe_from_elections`.
   copy_verdict judge(log_position end, std::chrono::nanoseconds waited, bool has_lease,
                      std::chrono::milliseconds patience = {}) const {
     if (lacks_replicas() && waited < std::min(patience, limit_)) return copy_verdict::wait;
-    if (lacks_replicas()) return has_lease ? copy_verdict::no_copy : copy_verdict::unknown;
+    if (lacks_replicas() && patience != until_safe_from_elections)
+      return has_lease ? copy_verdict::no_copy : copy_verdict::unknown;
     const bool is_late = waited >= limit_;
     switch (rule_) {
       case copy_rule::none: break;

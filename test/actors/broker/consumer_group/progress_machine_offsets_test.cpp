@@ -45,6 +45,54 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a start waits for the log, later c
   CHECK(offset_in(first) == 50);
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: no member inherits an unconfirmed start") {
+  join(a, false);
+  rebalance();
+  commit(a, first, 50);
+  CHECK(machine.leave(a, now));
+  join(b, false);
+  rebalance();
+  CHECK_FALSE(machine.owners().is_in_use(first));
+  CHECK(machine.owners().owner_of(second) == b);
+  confirm();
+  rebalance();
+  CHECK(machine.owners().owner_of(first) == b);
+}
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: later masters move only who has missed a reset") {
+  const auto is_moved = [this](const group_member& who) {
+    machine.take_effects();
+    join(who);
+    return !machine.take_effects().notices.empty();
+  };
+  join(a);
+  CHECK(claim(a, first));
+  machine.end_process(a.process, progress_machine::process_end::cut_off, now);
+  join(b);
+  machine.reset({{first, {20}}});
+  machine.hear(b, now);
+  CHECK(claim(b, first));
+  for (int i = 0; i < 2; ++i) {
+    confirm();
+    fail_over();
+  }
+  CHECK_FALSE(is_moved(b));
+  CHECK(is_moved(a));
+}
+
+TEST_CASE_FIXTURE(fixture, "reset_table: a reset is kept as long as messages from before it") {
+  reset_table resets;
+  resets.raise_generation(first);
+  const auto expires_at = [&](std::int64_t min) {
+    return resets.expire([=](const local_queue&) { return queue_bounds{{min}, {min + 100}}; });
+  };
+  CHECK_FALSE(expires_at(0));
+  CHECK_FALSE(expires_at(99));
+  CHECK(resets.marks({}).size() == 1);
+  CHECK(expires_at(101));
+  CHECK(resets.marks({}).empty());
+}
+
 TEST_CASE_FIXTURE(fixture, "progress_machine: a topic can be removed once nobody subscribes") {
   join(a);
   machine.reset({{first, {20}}});

@@ -37,7 +37,6 @@ struct model : test::progress_fixture {
   std::map<local_queue, std::int64_t> targets;
   std::map<local_queue, std::int64_t> limits; ///< an offset from here on has undone a reset
   std::map<local_queue, std::int64_t> confirmed_limits;
-  std::set<local_queue> owned_since_reset;
 
   model(std::uint32_t seed, coverage& counts) : random(seed), seen(counts) {
     for (auto& one : clients)
@@ -61,7 +60,6 @@ struct model : test::progress_fixture {
       const auto kept = before.extract(one.queue);
       client.positions[one.queue] = kept ? kept.mapped() : one.committed.value;
       std::erase_if(client.revoked, [&](const auto& old) { return old.queue == one.queue; });
-      owned_since_reset.insert(one.queue);
     }
     for (const auto& [queue, offset] : before)
       client.revoked.push_back({queue, {offset}});
@@ -83,7 +81,6 @@ struct model : test::progress_fixture {
       if (change.why != progress_effects::cause::reset) continue;
       REQUIRE(offset_in(change.queue) == targets.at(change.queue));
       limits[change.queue] = change.to.value + range_size;
-      owned_since_reset.erase(change.queue);
       ++seen.resets;
     }
     for (const auto ticket : effects.finished_resets)
@@ -109,7 +106,6 @@ struct model : test::progress_fixture {
     if (client.chooses) {
       if (!claim(client.who, queue)) return;
       client.positions.try_emplace(queue, offset_in(queue));
-      owned_since_reset.insert(queue);
     }
     if (!client.positions.contains(queue)) return;
     const auto owner = machine.owners().owner_of(queue);
@@ -130,8 +126,6 @@ struct model : test::progress_fixture {
       client.lock_ends[queue] = now + 30s;
       ++seen.locks;
     }
-    for (const auto& queue : queues)
-      if (machine.owners().is_in_use(queue)) owned_since_reset.insert(queue);
   }
 
   void release(model_client& client, const local_queue& queue) {
@@ -150,13 +144,8 @@ struct model : test::progress_fixture {
     limits = confirmed_limits;
     fail_over();
     open_resets.clear();
-    for (auto& client : clients) {
+    for (auto& client : clients)
       client.is_connected = false;
-      // The log marks a reset only until somebody gets the queue.
-      std::erase_if(client.positions, [&](const auto& one) {
-        return one.second >= limits[one.first] && owned_since_reset.contains(one.first);
-      });
-    }
     ++seen.failovers;
   }
 
