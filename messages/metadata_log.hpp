@@ -61,7 +61,8 @@ struct register_in_zone {
 CAFMQ_INSPECT(register_in_zone, registration, zone)
 
 /// A new master asks the leading controller how it was elected. Response: `election_description`.
-/// Error: is_slave.
+/// Error: is_slave. Without controllers a slave asks its master, with the `log_fingerprint` of its
+/// own log as `epoch`.
 struct describe_election {
   broker_name broker;
   std::int64_t epoch = 0;

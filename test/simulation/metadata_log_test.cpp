@@ -4,6 +4,7 @@
 #include <caf/actor_cast.hpp>
 #include <doctest/doctest.h>
 
+#include "actors/broker/store/store_view.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
@@ -229,6 +230,31 @@ TEST_CASE(
   CHECK(forced.succeeded());
   CHECK(s.route("a"));
   CHECK(s.ask<send_receipt>("b", replicas::batch_for("orders")));
+}
+
+TEST_CASE("a slave gives up a log when the master that began it has, and no other log") {
+  replicas s{false};
+  broker_config config;
+  config.store = simulation::small_store();
+  config.broker_name = "a";
+  config.broker_id = 2;
+  config.broker_role = broker_role_type::slave;
+  s.add_broker("c", config);
+  const auto messages = [&](const char* name) { return s.stored(name)->offsets(orders).max.value; };
+  s.kill("a");
+  s.kill("b");
+  s.restart("names");
+  s.restart("a", true);
+  s.restart("c");
+  REQUIRE(s.ask<send_receipt>("a", replicas::batch_for("orders")));
+  s.restart("b");
+  CHECK(messages("b") == 10);
+  CHECK(messages("c") == 1);
+  s.restart("a");
+  REQUIRE(s.ask<send_receipt>("a", replicas::batch_for("orders")));
+  for (const auto* name : {"a", "b", "c"})
+    CHECK(messages(name) == 11);
+  CHECK(s.status("c").replication.problems.empty());
 }
 
 TEST_CASE("a new topic is registered alone, and a restarted name server gets all") {

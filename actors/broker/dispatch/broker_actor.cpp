@@ -278,7 +278,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const probe_replica& probe) { return answer_probe(self, probe); },
     [=](const get_store_findings&) { return list_findings(self); },
     [=](const layout_reminder& due) { self->state.layouts->take_reminder(due); },
-    [=](const describe_election&) { return own_election(self->state); },
+    [=](const describe_election& query) { return own_election(self->state, query); },
     [=](const describe_log& request) -> caf::result<log_description> {
       return self->delegate(history_of(self->state), request);
     });

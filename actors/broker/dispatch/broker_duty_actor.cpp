@@ -20,6 +20,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/change_text.hpp"
+#include "actors/rules/log_origin.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
@@ -326,8 +327,9 @@ bool is_forced_master(const state& broker) {
   return broker.duty->now.is_forced || broker.config.controller_addr.empty();
 }
 
-election_description own_election(const state& broker) {
-  return {.is_forced = broker.duty->was_forced};
+election_description own_election(const state& broker, const describe_election& query) {
+  return {.is_forced = broker.duty->was_forced
+                       || has_abandoned_log(broker.parts.identity.id, broker.log_id, query.epoch)};
 }
 
 caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request) {

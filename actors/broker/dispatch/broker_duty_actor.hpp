@@ -39,7 +39,7 @@ void learn(pointer self, metadata_learned learned);
 /// As in `register_replica`.
 bool is_forced_master(const state& broker);
 /// For the slaves of a master without controllers.
-election_description own_election(const state& broker);
+election_description own_election(const state& broker, const describe_election& query);
 
 // Between the members of a broker name and the keeper.
 

@@ -12,6 +12,7 @@
 #include "actors/broker/replication/log_follower_state_actor.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/broker/retention_messages.hpp"
+#include "actors/rules/log_origin.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
@@ -359,7 +360,8 @@ void compare_logs(follower_pointer self, const log_description& other) {
                   [=](const log_extent& own) { introduce(self, own); });
 }
 
-/// Without controllers, a slave that has refused its master asks whether an operator has forced it.
+/// Without controllers, a slave that has refused its master asks whether an operator has forced it,
+/// or whether it has given up this slave's log itself.
 void ask_if_forced(follower_pointer self, const log_description& other) {
   auto& state = self->state;
   if (state.order.reign > 0 || state.order.mode != follow_mode::follow || state.parts.is_learner)
@@ -367,12 +369,17 @@ void ask_if_forced(follower_pointer self, const log_description& other) {
   state.order.may_discard = false;
   if (state.last.state != follow_state::refused) return compare_logs(self, other);
   using elected_handle = typed_handle<election_description(describe_election)>;
-  ask<election_description>(self, caf::actor_cast<elected_handle>(state.master),
-                            describe_election{{state.config.broker_name}},
-                            [=](const election_description& master) {
-                              self->state.order.may_discard = master.is_forced;
-                              compare_logs(self, other);
-                            });
+  const auto decide = [=](const election_description& master) {
+    self->state.order.may_discard = master.is_forced;
+    compare_logs(self, other);
+  };
+  ask<log_description>(
+    self, caf::actor_cast<typed_handle<log_description(describe_log)>>(state.parts.host),
+    describe_log{}, [=](const log_description& own) {
+      ask<election_description>(
+        self, caf::actor_cast<elected_handle>(self->state.master),
+        describe_election{{self->state.config.broker_name}, log_fingerprint(own.log_id)}, decide);
+    });
 }
 
 void dial(follower_pointer self) {
