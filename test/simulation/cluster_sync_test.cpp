@@ -109,4 +109,54 @@ TEST_CASE("cluster sync: a slave with other settings is named") {
     "the replica at two:2 has other values of store.flushDiskType, which"));
 }
 
+/// The group "early" has read "bills" on broker "a", and is offline.
+struct offline_group : sync_stage {
+  offline_group() { read_on_a("early"); }
+  void read_on_a(const std::string& group) {
+    must<offsets_committed>(reset_offsets{{group}, {{{{"bills"}, {0}}, {0}}}});
+  }
+  std::int64_t offset(const std::string& name, const std::string& group, std::int32_t queue) {
+    const fetch_offsets query{{group}, {{{"bills"}, {queue}}}};
+    return must<committed_offsets>(query, name).positions.at(0).offset.value;
+  }
+};
+
+TEST_CASE_FIXTURE(offline_group, "added queues: older groups get their offsets with the queue") {
+  const auto widen = [&] {
+    auto bills = topic_on("a", "bills");
+    bills.read_queues = bills.write_queues = 5;
+    must<topic_changed>(update_topic{bills});
+  };
+  SUBCASE("the group is loaded") { widen(); }
+  SUBCASE("it is not, and the broker crashes at once") {
+    restart();
+    widen();
+    restart();
+  }
+  read_on_a("late");
+  CHECK(offset("a", "early", 4) == 0);
+  CHECK(offset("a", "early", 3) == -1);
+  CHECK(offset("a", "late", 4) == -1);
+}
+
+TEST_CASE_FIXTURE(offline_group, "added queues: a new broker starts the older groups, once") {
+  SUBCASE("at once") { add("c"); }
+  SUBCASE("when the broker that knows them is back") {
+    stop("a");
+    add("c");
+    kill("c");
+    REQUIRE_FALSE(start("c"));
+    REQUIRE_FALSE(start("a"));
+    system.advance(25s);
+  }
+  CHECK(offset("c", "early", 3) == 0);
+  kill("c");
+  read_on_a("late");
+  REQUIRE_FALSE(start("c"));
+  system.advance(25s);
+  CHECK(offset("c", "early", 3) == 0);
+  CHECK(offset("c", "late", 3) == -1);
+  CHECK(offset("b", "early", 3) == -1);
+}
+
 } // namespace cafmq::cluster_sync_test

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "actors/broker/cluster_lookup_actor.hpp"
+#include "actors/broker/cluster_sync/group_starts_actor.hpp"
 #include "actors/broker/cluster_sync/sync_plan.hpp"
+#include "actors/rules/added_queues.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -43,6 +45,7 @@ struct sync_state {
   broker_definitions own;
   std::map<std::string, peer> peers; ///< by address
   std::optional<sync_plan> former;   ///< nullopt: this is the master's first round
+  std::set<broker_name> starting;    ///< whose groups are getting their offsets
   bool has_led = false;
   bool can_compare = false; ///< in this round: another master has responded, or none ever will
 };
@@ -91,9 +94,44 @@ sync_plan plan_of(const sync_state& state) {
   return plan_sync(state.own, masters, slaves);
 }
 
+/// Goes on only at a master.
+void ask_own(pointer self, const std::function<void()>& then) {
+  const auto wait = [=](const caf::error&) {
+    self->state.former.reset();
+    end_round(self, {}, role_interval);
+  };
+  make_request(self, host_of(self), request_limit, get_definitions{self->state.own.version})
+    .then(
+      [=](broker_definitions& found) {
+        auto& own = self->state.own;
+        if (found.version != own.version) own = std::move(found);
+        own.is_master ? then() : wait({});
+      },
+      wait);
+}
+
+/// It runs beside the rounds, so that a slow broker delays no change.
+void start_groups_of_peers(pointer self) {
+  auto& state = self->state;
+  for (const auto& [address, one] : state.peers) {
+    const auto link = state.links.brokers.find(address);
+    if (!one.has_responded || link == state.links.brokers.end()
+        || !state.starting.insert(one.broker).second)
+      continue;
+    start_groups_of_peer(self,
+                         {state.parts.broker,
+                          {state.parts.config.broker_cluster_name},
+                          one.broker,
+                          link->second.handle,
+                          topics_added_later(state.own.topics, one.definitions.topics)},
+                         [self, other = one.broker] { self->state.starting.erase(other); });
+  }
+}
+
 void carry_out(pointer self) {
   auto plan = plan_of(self->state);
   const auto former = std::exchange(self->state.former, plan);
+  const auto missed = plan.missed.size();
   std::size_t taken = 0;
   const auto postponed = std::erase_if(plan.missed,
                                        [&](const auto& one) {
@@ -110,29 +148,18 @@ void carry_out(pointer self) {
                                        : postponed > 0 ? second_look
                                                        : interval);
   const auto problems = std::make_shared<std::set<std::string>>(std::move(plan.disagreements));
+  // Settings come first, because a group with offsets cannot become a lane.
+  const auto finish = [=, has_caught_up = plan.missed.size() == missed] {
+    if (has_caught_up) start_groups_of_peers(self);
+    end_round(self, *problems, rest);
+  };
   const countdown open{plan.missed.size(), [=](const caf::error&) {
                          self->state.parts.counters->may_lack_groups = still_lacks;
-                         end_round(self, *problems, rest);
+                         missed == 0 ? finish() : ask_own(self, finish);
                        }};
   for (const auto& one : plan.missed)
     std::visit([&](const auto& request) { apply_change(self, one.first, request, problems, open); },
                one.second);
-}
-
-/// Goes on only at a master.
-void ask_own(pointer self, const std::function<void()>& then) {
-  const auto wait = [=](const caf::error&) {
-    self->state.former.reset();
-    end_round(self, {}, role_interval);
-  };
-  make_request(self, host_of(self), request_limit, get_definitions{self->state.own.version})
-    .then(
-      [=](broker_definitions& found) {
-        auto& own = self->state.own;
-        if (found.version != own.version) own = std::move(found);
-        own.is_master ? then() : wait({});
-      },
-      wait);
 }
 
 void ask_peer(pointer self, const std::string& address, const countdown& open) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "actors/broker/dispatch/added_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
@@ -170,11 +171,15 @@ void save_topics_when_due(pointer self) {
   const auto end = [self, desk = broker.topics, changes = *save.changes](const caf::error& why) {
     if (self->state.topics == desk) end_save(self, changes, why);
   };
-  (save.whole ? make_request(self, broker.parts.metadata_store, caf::infinite,
-                             save_topics{save.changes->version, std::move(*save.whole)})
-              : make_request(self, history_of(broker), caf::infinite,
-                             save_topic_changes{std::move(*save.changes)}))
-    .then([end](const metadata_saved&) { end({}); }, end);
+  const auto due = std::make_shared<topic_journal::save>(std::move(save));
+  start_groups_in_added_queues(self, *due->changes, [=](const caf::error& why) {
+    if (why) return end(why);
+    (due->whole ? make_request(self, self->state.parts.metadata_store, caf::infinite,
+                               save_topics{due->changes->version, std::move(*due->whole)})
+                : make_request(self, history_of(self->state), caf::infinite,
+                               save_topic_changes{std::move(*due->changes)}))
+      .then([end](const metadata_saved&) { end({}); }, end);
+  });
 }
 
 caf::result<topic_changed> change_topic(pointer self, const update_topic& request) {

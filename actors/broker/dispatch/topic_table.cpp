@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/rules/added_queues.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
@@ -99,6 +100,12 @@ caf::error check_compaction(const topic_config* former, const topic_config& topi
     return refuse(
       "a compacted topic keeps its number of queues, because keys would move to other queues");
   return {};
+}
+
+/// Only the broker itself can send this: the gateway drops such attributes.
+bool marks_started_groups(const set_topic& change, const topic_config& cluster_topic) {
+  return change.config.topic == cluster_topic.topic && change.changes && change.changes->size() == 1
+         && change.changes->begin()->first.starts_with(groups_started_prefix);
 }
 
 caf::error system_topic_error(const topic_name& topic) {
@@ -219,6 +226,12 @@ std::vector<topic_config> topic_table::all() const {
 }
 
 caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall_time_ms now) {
+  if (const auto own = topics_.find({config_.broker_cluster_name});
+      own != topics_.end() && marks_started_groups(change, own->second)) {
+    merge_attributes(own->second, *change.changes);
+    advance(now);
+    return own->second;
+  }
   auto wanted = change.config;
   if (change.changes) {
     if (const auto* before = find(wanted.topic))

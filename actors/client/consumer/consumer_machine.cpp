@@ -58,9 +58,14 @@ void consumer_machine::start(const std::vector<consumed_position>& kept, time_po
 void consumer_machine::topic_queues(const topic_name& topic,
                                     const std::vector<message_queue>& queues, time_point now) {
   if (!context_.broadcasting() || closing_) return;
+  // If it resumes a topic, the queues without a kept offset were added while it was away.
+  const auto is_of_topic = [&](const auto& one) { return one.first.topic == topic; };
+  queue_place start;
+  if (std::ranges::any_of(kept_, is_of_topic) && std::ranges::none_of(queues_, is_of_topic))
+    start.offset = {0};
   std::map<message_queue, queue_place> wanted;
   for (const auto& queue : queues)
-    if (queue.topic == topic) wanted.emplace(queue, queue_place{});
+    if (queue.topic == topic) wanted.emplace(queue, start);
   own(
     wanted, [&](const message_queue& queue) { return queue.topic == topic; }, now);
 }

@@ -1,0 +1,83 @@
+#include "actors/broker/cluster_sync/group_starts_actor.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include "actors/rules/added_queues.hpp"
+#include "actors/rules/definition_rules.hpp"
+#include "actors/support/countdown.hpp"
+#include "actors/support/request_actor.hpp"
+#include "messages/type_ids.hpp"
+
+namespace cafmq::cluster_sync {
+
+namespace {
+
+constexpr std::chrono::seconds start_request_limit{10};
+/// The mark must follow the offsets in the log, and a group saves those within 100 ms.
+constexpr std::chrono::seconds mark_delay{1};
+
+/// A commit has no effect in a queue that a consumer has taken meanwhile.
+void start_group(caf::event_based_actor* self, const broker_handle& host, const group_name& group,
+                 const std::vector<queue_position>& starts, const countdown& open) {
+  const auto fail = [=](const caf::error& why) { open.finish(why); };
+  const auto commit = [=](const committed_offsets& known) {
+    commit_offsets missing{group, {"cluster-sync"}, {}};
+    for (std::size_t i = 0; i < known.positions.size(); ++i)
+      if (known.positions[i].offset == no_offset) missing.positions.push_back(starts.at(i));
+    if (missing.positions.empty()) return open.finish();
+    make_request(self, host, start_request_limit, std::move(missing))
+      .then([=](const offsets_committed&) { open.finish(); }, fail);
+  };
+  fetch_offsets query{group, {}};
+  query.queues.reserve(starts.size());
+  for (const auto& one : starts)
+    query.queues.push_back(one.queue);
+  make_request(self, host, start_request_limit, update_group{group})
+    .then(
+      [=](const group_updated&) {
+        make_request(self, host, start_request_limit, query).then(commit, fail);
+      },
+      fail);
+}
+
+void start_groups(caf::event_based_actor* self, const group_start_job& job, const group_list& list,
+                  const std::function<void()>& done) {
+  update_topic mark;
+  mark.config.topic = job.cluster_topic;
+  mark.changes.emplace()[std::string{groups_started_prefix} + job.other.value] =
+    std::to_string(std::ranges::max_element(job.topics, {}, &topic_config::created)->created);
+  const countdown open{list.groups.size(), [=, host = job.host](const caf::error& why) {
+                         if (!why) self->delayed_anon_send(host, mark_delay, mark);
+                         done();
+                       }};
+  for (const auto& group : list.groups) {
+    std::vector<queue_position> starts;
+    for (const auto& read : group.topics)
+      if (const auto* topic = topic_among(job.topics, read.topic))
+        std::ranges::move(added_queues(nullptr, *topic), std::back_inserter(starts));
+    if (starts.empty() || !group.consumers || group.model == message_model::broadcasting)
+      open.finish();
+    else
+      start_group(self, job.host, group.group, starts, open);
+  }
+}
+
+} // namespace
+
+void start_groups_of_peer(caf::event_based_actor* self, const group_start_job& job,
+                          const std::function<void()>& done) {
+  if (job.topics.empty()) return done();
+  const auto give_up = [=](const caf::error&) { done(); };
+  const auto ask_peer = [=](const topic_configs& marks) {
+    auto rest = job;
+    const auto until = groups_started_until(marks.topics.at(0), job.other);
+    std::erase_if(rest.topics, [&](const topic_config& one) { return one.created <= until; });
+    if (rest.topics.empty()) return done();
+    make_request(self, job.other_master, start_request_limit, list_groups{})
+      .then([=](const group_list& list) { start_groups(self, rest, list, done); }, give_up);
+  };
+  make_request(self, job.host, start_request_limit, get_topic_configs{job.cluster_topic})
+    .then(ask_peer, give_up);
+}
+
+} // namespace cafmq::cluster_sync
