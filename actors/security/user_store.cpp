@@ -86,7 +86,8 @@ user_store::change_result user_store::change(const access_request& request, cons
       user_change_text(name, user_in(unchanged.list(), name), user_in(table.list(), name));
     auto text = table.text();
     if (text.size() > table_bytes_max && users.users.contains(name) && text.size() > text_.size())
-      return {store_failure("the users and policies would exceed " + std::to_string(table_bytes_max)
+      return {store_failure("the users and policies, with the names of deleted ones, would exceed "
+                            + std::to_string(table_bytes_max)
                             + " bytes; delete some, or use prefixes such as Topic:orders*"),
               result.action};
     if (const auto saved = sources_.save(text); !saved)

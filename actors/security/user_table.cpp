@@ -56,18 +56,6 @@ void copy_parts(const std::set<std::string>& names, const access_user& from, acc
   std::ranges::copy_if(from.entries, std::back_inserter(into.entries), is_named);
 }
 
-/// The names of all but the `kept` newest.
-std::vector<std::string> oldest_of(std::vector<std::pair<change_stamp, std::string>> tombstones,
-                                   std::size_t kept) {
-  if (tombstones.size() <= kept) return {};
-  std::sort(tombstones.begin(), tombstones.end());
-  std::vector<std::string> result;
-  result.reserve(tombstones.size() - kept);
-  for (std::size_t i = 0; i < tombstones.size() - kept; ++i)
-    result.push_back(std::move(tombstones[i].second));
-  return result;
-}
-
 nlohmann::json stamp_data(const change_stamp& stamp) {
   return {{"time", stamp.time}, {"origin", stamp.origin}};
 }
@@ -161,7 +149,6 @@ void user_table::change(const std::string& name, const access_user* user, change
       if (value_in(old_parts, part) != value_in(new_parts, part)) stamps_[name].parts[part] = now;
   }
   store(name, user);
-  drop_old_tombstones();
 }
 
 bool user_table::merge_parts(const std::string& name, const access_user& theirs,
@@ -197,25 +184,7 @@ std::vector<std::string> user_table::merge(const user_table& other) {
       changed.push_back(name);
     }
   }
-  drop_old_tombstones();
   return changed;
-}
-
-void user_table::drop_old_tombstones() {
-  std::vector<std::pair<change_stamp, std::string>> users;
-  for (auto& [name, stamps] : stamps_) {
-    const auto* user = find(name);
-    if (user == nullptr) users.emplace_back(stamps.life, name);
-    if (user == nullptr || stamps.parts.size() <= deleted_policies_max) continue;
-    const auto present = parts_of(*user);
-    std::vector<std::pair<change_stamp, std::string>> policies;
-    for (const auto& [part, stamp] : stamps.parts)
-      if (!present.contains(part)) policies.emplace_back(stamp, part);
-    for (const auto& part : oldest_of(std::move(policies), deleted_policies_max))
-      stamps.parts.erase(part);
-  }
-  for (const auto& name : oldest_of(std::move(users), deleted_users_max))
-    stamps_.erase(name);
 }
 
 } // namespace cafmq::gateway

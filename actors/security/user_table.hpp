@@ -27,13 +27,10 @@ struct change_stamp {
 ///
 /// The later creation or deletion of a user wins as a whole. Between them, the password, the type,
 /// the status and each policy have their own stamps, so a new policy from one broker cannot undo a
-/// new password from another. Deletions leave tombstones.
+/// new password from another. Deletions leave tombstones. These stay, because a broker can return
+/// after any time; `user_store` limits the table's size.
 class user_table {
 public:
-  /// The oldest tombstones beyond these are dropped.
-  static constexpr std::size_t deleted_users_max = 10'000;
-  static constexpr std::size_t deleted_policies_max = 1'000; ///< of one user
-
   /// Reads `text()`. Users in a file of a version without replication have no stamps: they count as
   /// older than every replicated change, and among such files the one `modified` last wins. Error:
   /// invalid_parameter.
@@ -67,7 +64,6 @@ private:
   const access_user* find(const std::string& name) const;
   bool merge_parts(const std::string& name, const access_user& theirs, const user_stamps& stamps);
   std::int64_t latest_time() const;
-  void drop_old_tombstones();
 
   access_list list_;
   std::map<std::string, user_stamps> stamps_; ///< of each user in `list_`, and of deleted ones

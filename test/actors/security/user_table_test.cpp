@@ -122,4 +122,28 @@ TEST_CASE("user_store: a faulty plain_acl.yml stops the start, and changes nothi
   CHECK(users_after(missing) == 0);
 }
 
+TEST_CASE("user_table: no number of later deletions brings a user or a policy back") {
+  user_table one;
+  const access_user bert{"secret"};
+  one.change("bert", &bert, {1, "a"});
+  put(one, {.secret = "s", .entries = {{"*", may_all}}}, 2);
+  const auto stale = one;
+  one.change("bert", nullptr, {3, "a"});
+  access_user anna{"s"};
+  for (int i = 0; i < 1'100; ++i)
+    anna.entries.push_back({"Topic:" + std::to_string(i), may_publish});
+  put(one, anna, 4);
+  put(one, {"s"}, 5);
+  std::string deleted = R"({"users":[],"versions":{)";
+  for (int i = 0; i < 10'100; ++i)
+    deleted.append("\"")
+      .append(std::to_string(i))
+      .append(R"(":{"time":9,"origin":"","parts":{}},)");
+  deleted.back() = '}';
+  one.merge(*user_table::read(deleted + "}"));
+  CHECK(one.merge(stale).empty());
+  CHECK(one.list().users.size() == 1);
+  CHECK(one.list().users.at("anna").entries.empty());
+}
+
 } // namespace user_table_test
