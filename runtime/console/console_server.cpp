@@ -327,9 +327,12 @@ void console_server::inside::add_routes() {
   using namespace std::chrono_literals;
   server.Get("/health",
              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
-  server.Get("/ready", [this](const Request&, Response& to) {
+  server.Get("/ready", [this](const Request& request, Response& to) {
     with_node(to, [&](const node& running) {
-      const auto why = ready.probe([&](auto patience) { return running.metrics(patience, 0s); });
+      const auto look = [&](auto patience) { return running.metrics(patience, 0s); };
+      const auto why = request.get_param_value("exclude") == "controller"
+                         ? ready.probe(look)
+                         : ready.obstacle(look(1s));
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });

@@ -5,27 +5,21 @@
 
 namespace cafmq::web {
 
-namespace {
-
 /// A controller hangs with its disk, while the name server next to it serves its clients as before.
 /// A balancer would close their connections, and Java's remoting client can then wait 30 s for the
 /// pulls that were open.
-const std::string* missing_role(const node_figures& found) {
-  for (const auto& one : found.silent)
-    if (one != "controller" || !found.cluster) return &one;
-  return nullptr;
-}
-
-} // namespace
-
 std::string readiness::probe(const std::function<node_figures(std::chrono::milliseconds)>& look) {
-  auto found = look(std::chrono::milliseconds{400});
-  if (missing_role(found) != nullptr) found = look(std::chrono::milliseconds{600});
+  node_figures found;
+  for (const int patience : {400, 600}) {
+    found = look(std::chrono::milliseconds{patience});
+    if (found.cluster) std::erase(found.silent, "controller");
+    if (found.silent.empty()) break;
+  }
   return obstacle(found);
 }
 
 std::string readiness::obstacle(const node_figures& figures) {
-  if (const auto* missing = missing_role(figures)) return "the " + *missing + " does not respond";
+  if (!figures.silent.empty()) return "the " + figures.silent.front() + " does not respond";
   if (!figures.name_server.obstacle.empty()) return figures.name_server.obstacle;
   if (!figures.broker || !figures.broker->status) return {};
   const auto& broker = *figures.broker;

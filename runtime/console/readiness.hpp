@@ -21,8 +21,8 @@ public:
 
   /// Why the node is not ready; empty: it is.
   std::string obstacle(const node_figures& figures);
-  /// The same, from `look`, which waits so long for each role. A balancer gives the check a second,
-  /// so it waits that long only for a role that decides the result.
+  /// The same without the controller next to a name server. `look` waits so long for each role. A
+  /// balancer gives the check a second, so it waits that long only for a role that counts.
   std::string probe(const std::function<node_figures(std::chrono::milliseconds)>& look);
 
 private:

@@ -38,6 +38,7 @@ TEST_CASE("readiness: a name server does not wait for a controller whose disk is
     found.cluster.emplace();
     CHECK(ready.probe(look).empty());
     CHECK(waited.count() < 500);
+    CHECK(ready.obstacle(found) == "the controller does not respond");
   }
   SUBCASE("alone") {
     CHECK(ready.probe(look) == "the controller does not respond");

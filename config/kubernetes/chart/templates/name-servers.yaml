@@ -40,7 +40,7 @@ spec:
           lifecycle: # keeps serving until the Service sends no new clients here
             preStop: {exec: {command: [sleep, "3"]}}
           readinessProbe: # clients come after the brokers, which resolve the new address of a pod every few seconds
-            httpGet: {path: /ready, port: console}
+            httpGet: {path: "/ready?exclude=controller", port: console}
             initialDelaySeconds: 15
             periodSeconds: 2
             timeoutSeconds: 2

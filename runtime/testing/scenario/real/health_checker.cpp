@@ -14,7 +14,7 @@ namespace {
 
 bool answers_ready(std::uint16_t port) {
   constexpr std::string_view request =
-    "GET /ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    "GET /ready?exclude=controller HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
   constexpr std::string_view success = "HTTP/1.1 200";
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return false;
