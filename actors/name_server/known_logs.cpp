@@ -1,5 +1,8 @@
 #include "actors/name_server/known_logs.hpp"
 
+#include <iomanip>
+#include <sstream>
+
 namespace cafmq {
 
 std::optional<std::string> known_logs::rival_of(const register_replica& claimant) const {
@@ -8,12 +11,15 @@ std::optional<std::string> known_logs::rival_of(const register_replica& claimant
       || known->second.master_log == claimant.log_id)
     return std::nullopt;
   for (const auto& [address, one] : known->second.replicas)
-    if (address != claimant.replica.address && one.log_id != claimant.log_id) return address;
+    if (address != claimant.replica.address && one.log_id != claimant.log_id
+        && !(one.is_restored && claimant.has_messages))
+      return address;
   return std::nullopt;
 }
 
 void known_logs::add(const register_replica& registered, time_point now) {
   auto& known = brokers_[registered.replica.broker];
+  known.has_controllers |= !registered.is_forced;
   if (registered.has_messages)
     known.replicas.insert_or_assign(registered.replica.address, replica{registered.log_id, now});
   else
@@ -32,6 +38,26 @@ void known_logs::expire(time_point now) {
     std::erase_if(known.replicas,
                   [&](const auto& one) { return now - one.second.heard > timeout_; });
   std::erase_if(brokers_, [](const auto& one) { return one.second.replicas.empty(); });
+}
+
+std::string known_logs::text() const {
+  std::ostringstream lines;
+  for (const auto& [broker, known] : brokers_)
+    for (const auto& [address, one] : known.replicas)
+      if (known.has_controllers && known.master_log.value_or(one.log_id) == one.log_id)
+        lines << std::quoted(broker.value) << ' ' << std::quoted(address) << ' '
+              << std::quoted(one.log_id) << '\n';
+  return lines.str();
+}
+
+void known_logs::restore(const std::string& saved, time_point now) {
+  std::istringstream lines{saved};
+  for (std::string broker, address, log_id;
+       lines >> std::quoted(broker) >> std::quoted(address) >> std::quoted(log_id);) {
+    auto& known = brokers_[{broker}];
+    known.has_controllers = true;
+    known.replicas.try_emplace(address, replica{log_id, now, true});
+  }
 }
 
 } // namespace cafmq

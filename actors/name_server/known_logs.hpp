@@ -26,15 +26,23 @@ public:
   void forget(const broker_name& broker, const std::string& address);
   void expire(time_point now);
 
+  /// A line for each replica that has the master's log, if its broker name has controllers.
+  std::string text() const;
+  /// Reads `text()`. An operator may have chosen another log since, so these replicas keep out only
+  /// a master without messages.
+  void restore(const std::string& saved, time_point now);
+
 private:
   struct replica {
     std::string log_id;
     time_point heard;
+    bool is_restored = false;
   };
   struct of_broker {
     std::map<std::string, replica> replicas; ///< with messages, by address
     std::optional<std::string>
       master_log{}; ///< of the last master that had messages, or was forced
+    bool has_controllers = false;
   };
 
   std::chrono::milliseconds timeout_;

@@ -373,6 +373,7 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
   self->delayed_send(self, config.scan_not_active_broker_interval, expire_silent{});
   self->delayed_send(self, startup_time_max, end_startup{});
   self->state.readiness.connector = connector;
+  restore_cluster_record(self);
   if (connector) run_round(self);
 }
 

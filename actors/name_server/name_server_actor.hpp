@@ -16,11 +16,11 @@ namespace cafmq {
 struct name_server_site {
   std::shared_ptr<site_forwarding> forwarding{}; ///< may be null
   connector_handle other_site{};                 ///< null: only learners find the active site
-  kv_storage record{};                           ///< holds its `standby_record`
+  kv_storage record{};                           ///< its `standby_record`, peers and known logs
 };
 
 /// Starts a name server: routes, in memory only, rebuilt from the registrations of live brokers.
-/// Only its key-value configuration and its site's role are persisted. With a connector it compares
+/// Only its key-value configuration and `site.record` are persisted. With a connector it compares
 /// itself with the other name servers, and is not ready while they serve clients better.
 name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
                                      kv_storage storage = {}, connector_handle connector = {},

@@ -102,6 +102,13 @@ struct name_server_state {
 
 using pointer = inbox::stateful_pointer<name_server_state>;
 
+// cluster_record_actor.cpp
+void restore_cluster_record(pointer self);
+/// Writes only what has changed.
+void save_cluster_record(pointer self);
+/// Of `name_server_site::record`. Pre: that can be saved.
+kv_writer_handle record_writer(pointer self);
+
 // standby_actor.cpp
 void begin_site(pointer self, const name_server_config& config, name_server_site parts);
 /// Saves the site's role, and looks for the active site if no learner does.

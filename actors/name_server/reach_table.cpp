@@ -82,6 +82,15 @@ void reach_table::take_report(const std::string& sender, report_reach content) {
     reports_[sender] = {std::move(content)};
 }
 
+void reach_table::restore_peer(const std::string& address) {
+  if (peers_.size() < peers_max) peers_[address].has_responded = true;
+}
+
+bool reach_table::has_peer_responded(const std::string& address) const {
+  const auto known = peers_.find(address);
+  return known != peers_.end() && known->second.has_responded;
+}
+
 void reach_table::peer_responded(const std::string& address) {
   if (const auto known = peers_.find(address); known != peers_.end()) {
     known->second.rounds = 0;

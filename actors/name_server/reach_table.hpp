@@ -42,6 +42,8 @@ public:
   bool take_probe(const std::string& address, const replica_probed& response);
   /// `sender` is any name that differs between name servers.
   void take_report(const std::string& sender, report_reach content);
+  /// It had responded before this name server was restarted.
+  void restore_peer(const std::string& address);
   void peer_responded(const std::string& address);
   /// A peer that closes its connection has exited, which says nothing about the network.
   /// The same holds for one that refuses a connection.
@@ -53,6 +55,9 @@ public:
   std::vector<std::string> peers() const;
   bool is_replica_silent(const std::string& address) const;
   bool is_peer_silent(const std::string& address) const;
+  bool has_peer_responded(const std::string& address) const; ///< ever
+  /// The second of the two cases above.
+  bool is_isolated() const;
   report_reach report_for(const std::string& receiver) const;
   name_server_status status() const;
 
@@ -77,7 +82,6 @@ private:
   void update_peers();
   std::map<broker_name, reached_broker> reached(const std::string& receiver = {}) const;
   std::vector<broker_name> reached_only_elsewhere() const;
-  bool is_isolated() const;
 
   std::map<std::string, replica> replicas_; ///< by address
   std::map<std::string, peer> peers_;       ///< likewise

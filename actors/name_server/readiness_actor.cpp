@@ -18,7 +18,7 @@ constexpr std::chrono::seconds probe_limit{5};
 name_server_status status_of(pointer self) {
   const auto& state = self->state;
   const auto& [reach, peers] = std::tie(state.readiness.reach, state.readiness.peers);
-  auto result = state.is_starting ? name_server_status{} : reach.status();
+  auto result = state.is_starting && !reach.is_isolated() ? name_server_status{} : reach.status();
   if (auto standby = state.sites.obstacle(self->clock().now()); !standby.empty())
     result.obstacle = std::move(standby);
   for (const auto& [address, link] : peers)
@@ -119,6 +119,7 @@ void run_round(pointer self) {
   std::erase_if(readiness.clients, [&](const auto& one) { return !state.tickets.contains(one); });
   readiness.reach.begin_round(registered_in(state));
   review_site(self);
+  save_cluster_record(self);
   announce(self);
   for (const auto& [member, registrant] : state.registrants)
     if (const auto replica = caf::actor_cast<replica_probe_handle>(registrant);

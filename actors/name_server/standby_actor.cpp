@@ -20,17 +20,13 @@ constexpr std::chrono::seconds site_probe_limit{2};
 void save_record(pointer self, const standby_record& record) {
   auto& standby = self->state.standby;
   if (std::exchange(standby.saved, record) == record || !standby.parts.record.save) return;
-  if (!standby.writer) {
-    standby.writer = spawn_kv_writer(self->system(), standby.parts.record);
-    self->link_to(standby.writer);
-  }
   change_kv_config change{record_space, record_key};
   if (!record.site.empty()) {
     auto& text = change.value.emplace(record.site);
     for (const auto& address : record.name_servers)
       text.append("\n").append(address);
   }
-  make_request(self, standby.writer, caf::infinite, std::move(change))
+  make_request(self, record_writer(self), caf::infinite, std::move(change))
     .then([](const name_server_changed&) {},
           [](const caf::error& why) {
             log::warn("site-role-not-saved", "the role of this site is not saved: ", sentence(why));

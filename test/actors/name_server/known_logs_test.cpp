@@ -36,4 +36,24 @@ TEST_CASE("D29 known_logs: another replica's messages keep a master with another
   CHECK_FALSE(logs.rival_of(claimant));
 }
 
+TEST_CASE("D29 known_logs: after a restart, the saved replicas keep only an empty master out") {
+  known_logs before{1h}, after{1h};
+  before.add(replica(0, "one", "old", true), {});
+  const auto saved = before.text();
+  after.restore(saved, {});
+  CHECK(after.text() == saved);
+  CHECK(after.rival_of(replica(0, "two", "new", false)) == "one");
+  CHECK_FALSE(after.rival_of(replica(0, "two", "new", true)));
+  CHECK_FALSE(after.rival_of(replica(0, "two", "old", false)));
+  auto forced = replica(0, "two", "new", false);
+  forced.is_forced = true;
+  after.add(forced, {});
+  CHECK(after.text().empty());
+  for (std::size_t size = 0; size + 1 < saved.size(); ++size) {
+    known_logs torn{1h};
+    torn.restore(saved.substr(0, size), {});
+    CHECK(torn.text().empty());
+  }
+}
+
 } // namespace cafmq::known_logs_test
