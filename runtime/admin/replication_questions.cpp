@@ -228,6 +228,30 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
   }
 }
 
+/// Controllers restart with their name servers, so this waits for an election. If none ends, the
+/// last state of a follower counts.
+replica_listing known_broker_names(const cluster_questions& cluster,
+                                   const std::vector<std::string>& addresses) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  std::vector<std::string> followers;
+  do {
+    followers.clear();
+    for (const auto& address : addresses) {
+      auto listing = replicas_at(cluster, address);
+      if (listing) return std::move(*listing);
+      if (code_of(listing.error()) == errc::is_slave) followers.push_back(address);
+    }
+    if (followers.empty()) return {};
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  } while (std::chrono::steady_clock::now() < deadline);
+  replica_listing result;
+  for (const auto& one : controllers(cluster, followers))
+    if (one.status)
+      for (const auto& last : one.status->reigns)
+        result.brokers.push_back({last, {}});
+  return result;
+}
+
 } // namespace
 
 caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
@@ -253,17 +277,25 @@ std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
   if (!where.broker.empty() || master == brokers.end()) return result;
   const auto status = cluster.try_broker<broker_status>(*master, get_broker_status{});
   if (!status) return result;
-  for (const auto& address : status->controllers) {
-    const auto listing = replicas_at(cluster, address);
-    if (!listing) continue;
-    for (const auto& [last, replicas] : listing->brokers)
-      if (last.epoch > 0 && std::ranges::none_of(replicas, &known_replica::is_running)
-          && std::ranges::count(brokers, last.broker, &broker_info::name) == 0
-          && std::ranges::count(known.missing, last.broker, &missing_broker::broker) == 0)
-        result.push_back({last.broker, "broker " + last.broker.value
-                                         + " is stopped (if for good: cafmq cluster forget "
-                                         + last.broker.value + ")"});
-    break;
+  for (const auto& [last, replicas] : known_broker_names(cluster, status->controllers).brokers) {
+    const auto& name = last.broker;
+    const auto is_elsewhere = [&](const missing_broker& one) {
+      return one.broker == name && !is_chosen(where, one.cluster, name);
+    };
+    if (last.epoch == 0 || std::ranges::count(brokers, name, &broker_info::name) > 0
+        || std::ranges::count(result, name, &unreachable_broker::broker) > 0
+        || std::ranges::any_of(known.missing, is_elsewhere))
+      continue;
+    const auto running = std::ranges::find_if(replicas, &known_replica::is_running);
+    if (running == replicas.end()) {
+      result.push_back({name, "broker " + name.value
+                                + " is stopped (if for good: cafmq cluster forget " + name.value
+                                + ")"});
+    } else if (const auto other = cluster.try_broker<broker_status>(
+                 broker_info{{}, name, running->id, running->address}, get_broker_status{});
+               other && other->cluster == master->cluster) { // clusters can share controllers
+      result.push_back({name, "broker " + name.value + " is not registered with the name server"});
+    }
   }
   return result;
 }

@@ -132,6 +132,24 @@ exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* c
   return brokers.empty() ? exit_code::ok : exit_code::failed;
 }
 
+std::vector<unreachable_broker> absent_with_topic(admin& cluster, const std::string& topic,
+                                                  const broker_choice& where) {
+  auto absent = value_or_fail(cluster.absent_masters(where));
+  if (absent.empty()) return absent;
+  const auto topics = value_or_fail(cluster.topic_summaries(topic, true));
+  const auto running = value_or_fail(cluster.brokers());
+  std::erase_if(absent, [&](const unreachable_broker& one) {
+    // No name server knows the topics of a broker name that has stopped.
+    if (!one.missing_ms && std::ranges::count(running, one.broker, &broker_info::name) == 0)
+      return false;
+    const auto is_among = [&](const auto& parts) {
+      return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;
+    };
+    return topics.empty() || !(is_among(topics.front().missing) || is_among(topics.front().queues));
+  });
+  return absent;
+}
+
 std::string read_file(const std::string& path) {
   std::ostringstream text;
   if (path == "-") {

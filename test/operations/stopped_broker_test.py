@@ -24,3 +24,30 @@ def test_changes_name_a_stopped_broker_until_it_is_forgotten():
         cluster.cafmq("cluster forget broker-b")
         for line in CHANGES:
             cluster.cafmq(line)
+
+
+def test_each_change_names_a_stopped_broker_after_name_server_and_controllers_restart():
+    with ControlledCluster() as cluster:
+        cluster.boot()
+        for name in ("broker-a", "broker-b"):
+            cluster.add_broker(name)
+        cluster.cafmq("topic create orders")
+        for group in ("billing", "audit"):
+            cluster.cafmq("group set", group, "--retries", 5)
+            cluster.cafmq("group reset", group, "--topic", "orders", "--to", "first")
+        master, slave = cluster.replicas("broker-b")
+        slave.kill()
+        master.stop()
+        assert "broker broker-b is stopped" in cluster.run(CHANGES[2], code=1).stderr
+        restarted = [cluster.name_server, *cluster.controllers.values()]
+        for node in restarted:
+            node.kill()
+        for node in restarted:
+            node.start()
+        wait_for(lambda: cluster.master_status("broker-a"), "broker-a registers")
+        for line in (*CHANGES, "group lane create billing canary", "group reset audit --topic orders --to last",
+                     "group remove-topic audit orders", "group delete audit", "topic delete orders"):
+            assert "broker broker-b is stopped" in cluster.run(line, code=1).stderr, line
+        cluster.controllers.pop(cluster.leading_controller()).kill()
+        cluster.controllers.popitem()[1].kill()
+        assert "broker broker-b is stopped" in cluster.run(CHANGES[2], code=1).stderr

@@ -149,10 +149,22 @@ void confirm_deletion(admin& cluster, const group_options& options) {
                "among its dead letters will be deleted", options.yes);
 }
 
+/// `failed`, and those of `absent` that the name server does not know.
+std::vector<unreachable_broker> with_absent(std::vector<unreachable_broker> failed,
+                                            const std::vector<unreachable_broker>& absent) {
+  for (const auto& one : absent)
+    if (std::ranges::count(failed, one.broker, &unreachable_broker::broker) == 0)
+      failed.push_back(one);
+  return failed;
+}
+
 exit_code reset_group(const group_options& options) {
   const auto target = target_of(options);
   auto cluster = open_admin(options);
   if (!options.dry_run) confirm_skip(cluster, options, target);
+  const auto absent = options.dry_run
+                        ? std::vector<unreachable_broker>{}
+                        : absent_with_topic(cluster, options.topic, {.broker = options.broker});
   const auto moved =
     value_or_fail(cluster.move_group({options.group}, {options.topic}, target, options.dry_run));
   text_table table{{"broker", "queue", "from", "to", "messages"}};
@@ -176,7 +188,7 @@ exit_code reset_group(const group_options& options) {
     say("some members are still processing messages; the reset takes effect when they finish. See: "
         "cafmq group show "
         + options.group + " --watch");
-  return exit_code::ok;
+  return end_with(absent, "its queues were not reset; repeat this with --broker when it is back");
 }
 
 group_alteration alteration_of(const group_options& options) {
@@ -230,6 +242,7 @@ exit_code set_group(const group_options& options) {
 exit_code remove_group(const group_options& options) {
   auto cluster = open_admin(options);
   confirm_deletion(cluster, options);
+  const auto absent = value_or_fail(cluster.absent_masters());
   const auto deleted = value_or_fail(cluster.delete_group({options.group}));
   if (options.json) {
     std::vector<std::string> brokers;
@@ -240,8 +253,9 @@ exit_code remove_group(const group_options& options) {
     for (const auto& broker : deleted.brokers)
       print("deleted group " + options.group + " and its offsets from " + broker.value + "\n");
   }
-  return end_with(deleted.unreachable, "it may still have the group; delete it again when the "
-                                       "broker is back");
+  return end_with(with_absent(deleted.unreachable, absent),
+                  "it may still have the group; delete it again when the "
+                  "broker is back");
 }
 
 exit_code remove_topic_of_group(const group_options& options) {
@@ -253,6 +267,7 @@ exit_code remove_topic_of_group(const group_options& options) {
       own != topics.end()
       && std::ranges::count(group.summary.subscriptions, topic, &subscription::topic) == 0)
     confirm_lost_place(group, own->at_most, "of topic " + topic.value, options.yes);
+  const auto absent = value_or_fail(cluster.absent_masters());
   const auto removed = value_or_fail(cluster.remove_group_topic({options.group}, topic));
   const auto text = "removed topic " + topic.value + " from group " + options.group + " on ";
   std::vector<std::string> brokers;
@@ -268,7 +283,7 @@ exit_code remove_topic_of_group(const group_options& options) {
             .texts("removedFrom", brokers)
             .str()
           + "\n");
-  return end_with(removed.unreachable,
+  return end_with(with_absent(removed.unreachable, absent),
                   "it may still have the offsets; repeat this when it is back");
 }
 

@@ -117,18 +117,7 @@ void warn_unless_routed(bool routed) {
 
 /// Fails if a broker with the topic has no master.
 exit_code end_of_change(admin& cluster, const topic_options& options, const std::string& advice) {
-  const auto topics = value_or_fail(cluster.topic_summaries(options.topic, true));
-  auto absent = value_or_fail(cluster.absent_masters(chosen_brokers(options)));
-  const auto running = value_or_fail(cluster.brokers());
-  std::erase_if(absent, [&](const unreachable_broker& one) {
-    // No name server knows the topics of a broker name that has stopped.
-    if (!one.missing_ms && std::ranges::count(running, one.broker, &broker_info::name) == 0)
-      return false;
-    const auto is_among = [&](const auto& parts) {
-      return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;
-    };
-    return topics.empty() || !(is_among(topics.front().missing) || is_among(topics.front().queues));
-  });
+  const auto absent = absent_with_topic(cluster, options.topic, chosen_brokers(options));
   return end_with(absent, ("its topic " + options.topic + " is unchanged; " + advice).c_str());
 }
 
