@@ -104,7 +104,9 @@ void consumer_state::tell(const broker_name& broker, const broker_handle& handle
     .then(
       [this, broker, request, commit](const offsets_committed&) {
         machine->committed(broker, request);
+        machine->confirm_starts(broker, request);
         if (commit) commit->settle();
+        pump();
       },
       [this, broker, commit](const caf::error& why) {
         machine->commit_failed(broker);

@@ -18,6 +18,7 @@ public:
   bool told(queue_offset at) {
     bool is_news = at > furthest_;
     if (is_news) chosen_.reset();
+    if (is_news) confirm_start();
     furthest_ = std::max(furthest_, at);
     arrived_ = at;
     if (is_news || sent_ != at) sent_ = no_offset; // another offset may be on its way there
@@ -28,12 +29,14 @@ public:
     furthest_ = std::max(furthest_, at);
     sent_ = at;
     start_.reset();
+    if (unconfirmed_start_) unconfirmed_start_ = at;
   }
   /// The broker has it.
   void arrived(queue_offset at) { arrived_ = at; }
   /// The last commit may be lost: it is due again.
   void lost() {
     sent_ = no_offset;
+    if (unconfirmed_start_) start_ = unconfirmed_start_;
     if (chosen_ && arrived_ != chosen_->at) chosen_.reset();
   }
 
@@ -49,12 +52,19 @@ public:
   }
   /// A chosen start that no commit has told the broker yet.
   const std::optional<queue_offset>& start() const { return start_; }
+  /// The chosen start is due again after each loss, until the broker responds to a commit.
+  void await_start() { unconfirmed_start_ = start_; }
+  bool awaits_start() const { return unconfirmed_start_.has_value(); }
+  void confirm_start() {
+    if (std::exchange(unconfirmed_start_, std::nullopt)) start_.reset();
+  }
 
   /// The program commits `at` itself, while everything before `consumed` is consumed. The
   /// consumer's own commits must not take that back: they go on when it has consumed what lies
   /// before `at`. An offset that repeats consumed messages stands until `release`.
   void hold(queue_offset at, queue_offset consumed) {
     sent(at);
+    confirm_start();
     chosen_ = {at, at < consumed ? queue_offset{INT64_MAX} : at};
   }
   void release() { chosen_.reset(); }
@@ -75,6 +85,7 @@ private:
   queue_offset sent_ = no_offset; ///< over the present link
   queue_offset arrived_ = no_offset;
   std::optional<queue_offset> start_;
+  std::optional<queue_offset> unconfirmed_start_;
   queue_offset left_out_ = no_offset;
   std::optional<choice> chosen_; ///< by the program
 };

@@ -59,6 +59,16 @@ public:
   void lock_failed(const broker_name& broker, time_point now);
   /// The broker has the offsets.
   void committed(const broker_name& broker, const commit_offsets& request);
+  /// After `committed`: queues that have waited for their start deliver with the next tick.
+  void confirm_starts(const broker_name& broker, const commit_offsets& request) {
+    for (const auto& one : request.positions) {
+      auto* found = find({one.queue.topic, broker, one.queue.id});
+      if (!found || !found->commits().awaits_start() || found->commits().furthest() < one.offset)
+        continue;
+      found->commits().confirm_start();
+      wake_by({});
+    }
+  }
   /// The offsets did not reach the broker: they are sent again with the next commit.
   void commit_failed(const broker_name& broker);
   void left(const broker_name& broker, time_point now);

@@ -14,6 +14,7 @@ namespace {
 
 /// What a pull asks for at least when answers do not come in time.
 constexpr std::int32_t slow_pull_bytes = 4 * 1024;
+constexpr std::chrono::milliseconds start_retry_interval{500};
 
 constexpr std::uint8_t any_of(std::initializer_list<queue_state> states) {
   std::uint8_t bits = 0;
@@ -102,6 +103,8 @@ void queue_consumer::locate(time_point now, consumer_effects& out) {
 void queue_consumer::choose(queue_offset start, time_point now, consumer_effects& out) {
   start = std::max(start_.offset, start);
   commits_.chose(start);
+  // If a start at 0 is lost, the next member chooses it again.
+  if (start.value > 0 && context_.shares_queues()) commits_.await_start();
   run_from(start, now, out);
 }
 
@@ -321,6 +324,10 @@ void queue_consumer::settle(time_point now, consumer_effects& out) {
 // -- time -----------------------------------------------------------------------------------------
 
 void queue_consumer::tick(time_point now, consumer_effects& out) {
+  if (early_pull_ && !commits_.awaits_start()) {
+    const auto early = std::exchange(early_pull_, std::nullopt);
+    answer(early->first, early->second, now, out);
+  }
   if (schedule_.expire(now)) {
     out.push_back(
       log::line_of(log::level::warn, "pull-unanswered", queue_, ": no response in time, retrying"));
@@ -346,6 +353,7 @@ std::optional<queue_consumer::time_point> queue_consumer::next_event(time_point 
   if (state_ == running) consider(retry_.next_due());
   if (!to_return_.empty() && !is_returning_) consider(next_return_);
   if (state_ == leaving && !token_.revoked()) consider(leave_by_);
+  if (commits_.awaits_start()) consider(now + start_retry_interval);
   if (head_not_before_ > now) consider(head_not_before_);
   if (context_.needs_locks() && lease_.held(now)) consider(lease_.ends());
   return earliest;

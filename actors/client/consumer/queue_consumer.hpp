@@ -243,6 +243,8 @@ private:
 
   /// The first and the last message that the broker has taken back for a retry.
   std::optional<std::pair<queue_offset, queue_offset>> returned_;
+  /// A response that waits until the start is confirmed, with its ticket, which stays open.
+  std::optional<std::pair<std::int64_t, pulled_messages>> early_pull_;
   queue_offset inherited_ = no_offset; ///< other consumers may have returned messages before it
   std::optional<queue_offset> repeat_from_; ///< the new master may lack the retries from here on
 

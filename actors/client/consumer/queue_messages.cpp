@@ -88,6 +88,10 @@ void queue_consumer::slave_lost(std::int64_t slave, time_point now, consumer_eff
 
 void queue_consumer::answer(std::int64_t ticket, const pulled_messages& pulled, time_point now,
                             consumer_effects& out) {
+  if (pulled.status == pull_status::found && commits_.awaits_start()) {
+    if (!early_pull_ || early_pull_->first < ticket) early_pull_.emplace(ticket, pulled);
+    return;
+  }
   if (!schedule_.answered(ticket) || state_ != running) return;
   const bool has_some =
     pulled.status == pull_status::found || pulled.status == pull_status::no_matched_message;

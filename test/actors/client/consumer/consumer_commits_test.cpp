@@ -44,9 +44,14 @@ struct newcomer {
       if (auto* one = std::get_if<commit_offsets>(&letter.request)) found.push_back(*one);
     return found;
   }
+  void confirm_start() {
+    machine->tick(now);
+    machine->confirm_starts(broker, {{"billing"}, {"m1"}, {{{{"orders"}, {0}}, {1'000}}}});
+  }
   /// Messages 1000 to 1003 come and are consumed.
   void consume() {
     auto pull = taken<ask_about_queue>().at(0);
+    confirm_start();
     machine->answered(only_queue, pull.ticket, four_messages, now);
     for (auto& delivery : taken<deliver_batch>())
       machine->consumed(test::tried(delivery.batch), now);
@@ -87,6 +92,24 @@ TEST_CASE(
   REQUIRE(std::holds_alternative<release_queues>(letters.back().request));
   const auto& release = std::get<release_queues>(letters.back().request);
   CHECK(release.queues.at(0).offset == queue_offset{1'000});
+}
+
+TEST_CASE("C1 consumer_machine: nothing is delivered until the broker confirms the start") {
+  newcomer member{false};
+  const auto pull = member.taken<ask_about_queue>().at(0);
+  member.machine->tick(member.now);
+  member.machine->answered(only_queue, pull.ticket, four_messages, member.now);
+  member.machine->commit_failed(broker);
+  CHECK(member.taken<deliver_batch>().empty());
+  member.now += 500ms;
+  CHECK(member.machine->next_tick() <= member.now);
+  member.machine->tick(member.now);
+  const auto repeated = member.commits();
+  CHECK(offsets_of(repeated) == std::vector<queue_offset>{{1'000}});
+  member.machine->confirm_starts(broker, repeated.at(0));
+  CHECK(member.machine->next_tick() <= member.now);
+  member.machine->tick(member.now);
+  CHECK_FALSE(member.taken<deliver_batch>().empty());
 }
 
 TEST_CASE("consumer_machine: an awaited commit is not done before the broker has the offsets") {
@@ -132,6 +155,7 @@ TEST_CASE("consumer_machine: a commit that the broker has dropped is sent again"
 TEST_CASE("C12 consumer_machine: a queue that comes back without an offset begins anew") {
   newcomer member{true};
   auto pull = member.taken<ask_about_queue>().at(0);
+  member.confirm_start();
   member.machine->answered(only_queue, pull.ticket, four_messages, member.now);
   auto deliveries = member.taken<deliver_batch>();
   // The topic is deleted, and made again before the listener has ended.
