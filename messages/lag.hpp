@@ -11,6 +11,12 @@
 
 namespace cafmq {
 
+/// `group_queue::owner` while the group pops there.
+inline constexpr const char* popping_owner = "members that pop";
+/// A group attribute. "true": for Apache's tools, the broker offset is lowered by the messages that
+/// are not part of the lag.
+inline constexpr const char* filtered_progress_attribute = "progress.filtered";
+
 /// A sum has the greatest value of its parts.
 enum class lag_accuracy : std::uint8_t {
   exact,

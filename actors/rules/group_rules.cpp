@@ -6,6 +6,7 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/lag.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -92,6 +93,8 @@ std::string problem_in_attribute(const std::string& name, const std::string& val
   if (name == lane_absence_attribute) return check_number(INT32_MAX);
   if (name == lane_filter_attribute) return problem_in_lane_filter(value);
   if (name == lane_closed_attribute) return value == "true" ? "" : "lane.closed must be true";
+  if (name == filtered_progress_attribute)
+    return value == "true" || value == "false" ? "" : "progress.filtered must be true or false";
   if (name == lane_parent_attribute)
     return check_name(group_name{value}) ? "" : "lane.parent must be the name of a group";
   if (name == lite_parent_attribute)
@@ -101,8 +104,8 @@ std::string problem_in_attribute(const std::string& name, const std::string& val
              ? ""
              : "lite.sub.model must be Shared or Exclusive";
   return "the attribute " + name
-         + " is not supported; only priority.factor, lite.bind.topic, lite.sub.model, rate.limit "
-           "and those of lanes are";
+         + " is not supported; only priority.factor, lite.bind.topic, lite.sub.model, rate.limit, "
+           "progress.filtered and those of lanes are";
 }
 
 std::string problem_in_attributes(const attribute_changes& changes) {

@@ -1,5 +1,6 @@
 #include "messages/remoting/bodies.hpp"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,7 @@
 #include "messages/codec/base64.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/errors.hpp"
+#include "messages/lag.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/json_values.hpp"
@@ -335,6 +337,17 @@ private:
   std::string text_ = "{";
 };
 
+/// As at Apache, acknowledged pops advance the consumer offset although an older one is open. Tools
+/// track messages by it, so it must not pass those that a filter will still select.
+std::int64_t finished_pops_in(const group_queue& queue, const group_summary& group) {
+  if (queue.owner.value != popping_owner) return 0;
+  const auto takes_all = [&](const subscription& one) {
+    return one.topic == queue.queue.topic && one.expression == "*";
+  };
+  const bool has_ready = queue.max - queue.first_ready() > queue.excluded;
+  return !has_ready || std::ranges::any_of(group.subscriptions, takes_all) ? queue.excluded : 0;
+}
+
 } // namespace
 
 std::string stats_body(const topic_stats& stats, const topic_name& topic,
@@ -353,13 +366,13 @@ std::string progress_body(const group_description& group, std::string_view topic
   queue_table queues{broker};
   for (const auto& one : group.queues) {
     if (!topic.empty() && one.queue.topic.value != topic) continue;
-    const auto consumed = std::max<std::int64_t>(one.committed.value, 0);
-    // Tools subtract the two offsets. The consumer's stays true, because they track messages by it.
+    const auto finished = finished_pops_in(one, group.summary);
+    const auto consumed = std::max<std::int64_t>(one.committed.value, 0) + finished;
     queues.add(one.queue.topic, one.queue.id,
-               {{"brokerOffset", one.max.value - one.excluded},
+               {{"brokerOffset", one.max.value},
                 {"consumerOffset", consumed},
                 {"lastTimestamp", one.waiting_since},
-                {"pullOffset", std::max(consumed, std::min(one.given, one.max).value)}});
+                {"pullOffset", std::max(consumed, std::min(one.given + finished, one.max).value)}});
   }
   std::int64_t consumed = 0;
   for (const auto& [name, counts] : group.consumed)

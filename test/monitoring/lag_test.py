@@ -9,7 +9,7 @@ from harness import remoting
 from harness.cluster import SECRET, SMALL_STORE
 from harness.waiting import wait_for
 
-GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS, SEND_MESSAGE = 208, 317, 10
+GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS, SEND_MESSAGE, UPDATE_GROUP = 208, 317, 10, 200
 
 
 def page(node, path):
@@ -42,7 +42,9 @@ def test_all_observers_agree_on_a_filtered_backlog(cluster):
     assert re.search(r'^rocketmq_consumer_lag_messages\{.*"billing".*\} 3000$', metrics, re.M)
     assert re.search(r'^cafmq_consumer_lag_accuracy\{.*"audit"\} 1$', metrics, re.M)
     for code in (GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS):
-        assert b'"brokerOffset":3001,"consumerOffset":1,' in remoting.ask(broker_port(node), code, consumerGroup="billing")[1]
+        assert b'"brokerOffset":20001,"consumerOffset":1,' in remoting.ask(broker_port(node), code, consumerGroup="billing")[1]
+    remoting.must(broker_port(node), UPDATE_GROUP, {"groupName": "billing", "attributes": {"+progress.filtered": "true"}})
+    assert b'"brokerOffset":3001,"consumerOffset":1,' in remoting.ask(broker_port(node), GET_CONSUME_STATS, consumerGroup="billing")[1]
     wait_for(lambda: abs(cluster.ask("group show audit")[0]["lag"] - 3000) < 200, "an estimate near the truth")
     assert "lag ~" in cluster.cafmq("group show audit")
     bound = re.search(r"up to ([\d,]+) unread", cluster.run("group delete audit").stderr)

@@ -24,7 +24,7 @@ void popped_state::waiting_pop::refuse(const caf::error& why) {
 }
 
 const group_member& popping_members() {
-  static const group_member who{{"members that pop"}, 0};
+  static const group_member who{{popping_owner}, 0};
   return who;
 }
 

@@ -56,6 +56,14 @@ void add_idle_queues(group_description& group, const topic_name& topic, const to
     group.queues.push_back({{topic, id}, {}, no_offset, bounds.max, bounds.min});
 }
 
+/// Tools subtract two offsets. A group can ask for its lag as their difference.
+void filter_progress(group_description& group, const group_settings& settings) {
+  const auto wanted = settings.attributes.find(filtered_progress_attribute);
+  if (wanted == settings.attributes.end() || wanted->second != "true") return;
+  for (auto& one : group.queues)
+    one.max.value -= std::exchange(one.excluded, 0);
+}
+
 /// A tool tracks a message by the offsets of the topic's groups, and compares only their tags. So
 /// it must not hear of a group that does not get the message for another reason.
 bool hides_from_track(const group_summary& group, const stored_place& message,
@@ -143,8 +151,14 @@ void show_progress(session_pointer self, const command& request, const request_c
   const broker_name broker{self->state.parts->facts.broker};
   const auto show = [=](const group_description& found) {
     const auto all = std::make_shared<group_description>(found);
-    const auto respond = [=](const caf::error&) {
+    const auto respond_with = [=](const group_settings& settings) {
+      filter_progress(*all, settings);
       answer(self, to, {}, remoting::progress_body(*all, {}, broker));
+    };
+    const auto respond = [=](const caf::error&) {
+      if (std::ranges::none_of(all->queues, [](const auto& one) { return one.excluded > 0; }))
+        return respond_with({});
+      self->state.broker.consumer_settings(to.who, group, respond_with, refusal{self, to});
     };
     auto topics = named;
     if (named.empty()) {

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "messages/errors.hpp"
+#include "messages/lag.hpp"
 #include "messages/remoting/bodies.hpp"
 
 using namespace cafmq;
@@ -54,6 +55,26 @@ TEST_CASE("bodies: tables by queues have objects as names") {
   CHECK(progress_body(group, "T", {"b"})
         == R"({"consumeTps":0.0,"offsetTable":{{"brokerName":"b","queueId":0,"topic":"T"}:)"
            R"({"brokerOffset":3,"consumerOffset":0,"lastTimestamp":0,"pullOffset":0}}})");
+}
+
+TEST_CASE("bodies: the broker offset is the queue's end, and only pops advance the consumer's") {
+  group_description group;
+  auto& queue = group.queues.emplace_back(group_queue{{{"T"}, {0}}, {"puller"}, {10}, {100}, {0}});
+  queue.given = {11};
+  queue.excluded = 89;
+  const auto shows = [&](const std::string& consumed) {
+    return progress_body(group, {}, {"b"})
+             .find(R"("brokerOffset":100,"consumerOffset":)" + consumed)
+           != std::string::npos;
+  };
+  CHECK(shows("10,"));
+  queue.owner = {popping_owner};
+  CHECK(shows(R"(99,"lastTimestamp":0,"pullOffset":100)"));
+  queue.excluded = 50;
+  group.summary.subscriptions = {{{"T"}, "paid", 0}};
+  CHECK(shows("10,"));
+  group.summary.subscriptions[0].expression = "*";
+  CHECK(shows("60,"));
 }
 
 TEST_CASE("bodies: locks and settings of groups are read") {
