@@ -1,7 +1,6 @@
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 
 #include "actors/broker/lanes/lane_state_actor.hpp"
-#include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "messages/errors.hpp"
 
@@ -40,6 +39,7 @@ lane_status status_in(pointer self, const lane_family& family, const group_name&
   const auto& known = state_of(self, family)->groups[group];
   result.handed_over = known.handed_over;
   result.problem = known.problem;
+  result.failed = self->ports.send_backs(group);
   if (group == family.parent) return result;
   const auto& lane = family.lanes.at(group);
   result.state = state_of_lane(family, group);
@@ -48,13 +48,6 @@ lane_status status_in(pointer self, const lane_family& family, const group_name&
   result.absence_ms = lane.absence.count();
   if (result.problem.empty() && !lane.is_closed) result.problem = mismatch_of(family, group);
   return result;
-}
-
-void add_figures(pointer self, lane_status& to, const group_description& group) {
-  to.members = group.summary.members;
-  to.lag = group.summary.lag;
-  to.failed = group.redelivered;
-  add_counts(to.failed, self->ports.send_backs(to.group));
 }
 
 } // namespace
@@ -208,38 +201,20 @@ bool lane_coordinator::is_handed_over(const group_name& group, const topic_name&
   return family && family->hands_over(group, topic);
 }
 
-caf::result<lane_report> lane_coordinator::report(const describe_lanes& request) {
+lane_report lane_coordinator::draft_report(const describe_lanes& request) {
   auto* const self = state_.get();
-  const auto report = std::make_shared<lane_report>();
+  lane_report report;
   if (const auto* settings = self->broker.settings_of(request.group))
-    report->rate_limit = rate_limit_of(*settings);
+    report.rate_limit = rate_limit_of(*settings);
   for (const auto& [group, family] : self->families) {
     if (group != (request.group.value.empty() ? family->parent : request.group)
         || family->lanes.empty())
       continue;
-    report->groups.push_back(lanes::status_in(self, *family, family->parent));
+    report.groups.push_back(lanes::status_in(self, *family, family->parent));
     for (const auto& [lane, definition] : family->lanes)
-      report->groups.push_back(lanes::status_in(self, *family, lane));
+      report.groups.push_back(lanes::status_in(self, *family, lane));
   }
-  auto promise = self->broker.promise<lane_report>();
-  const countdown open{report->groups.size(), [=](const caf::error& why) mutable {
-                         why ? promise.deliver(why) : promise.deliver(*report);
-                       }};
-  for (auto& one : report->groups)
-    self->broker.request(self->broker.handle(), describe_group{one.group})
-      .then(
-        [=, &one](const group_description& group) {
-          lanes::add_figures(self, one, group);
-          self->broker.request(self->ports.reader_of(one.group), get_received_counts{})
-            .then(
-              [=, &one](const received_counts& received) {
-                one.delivered = received.messages;
-                open.finish();
-              },
-              open);
-        },
-        open);
-  return promise;
+  return report;
 }
 
 } // namespace cafmq

@@ -74,7 +74,8 @@ public:
   /// Where the group's family can have unfinished messages from before these ends.
   std::vector<get_unfinished> holders_of(const get_unfinished& request) const;
 
-  caf::result<lane_report> report(const describe_lanes& request);
+  /// Without what `spawn_lane_report` adds.
+  lane_report draft_report(const describe_lanes& request);
 
 private:
   std::unique_ptr<lanes::coordinator_state> state_;
