@@ -53,9 +53,6 @@ void confirm_move(const std::vector<site_move_report>& expected, const site_opti
   std::string losses;
   for (const auto& one : expected) {
     const auto text = expectation_text(one, options.site);
-    if (one.loss.is == move_loss::extent::all && !options.yes)
-      throw command_failed(exit_code::failed,
-                           "nothing was changed: " + text + ". Add --yes to accept that");
     if (one.loss.is != move_loss::extent::none || !one.outcome.problem.empty())
       losses.append(losses.empty() ? "" : ". ").append(text);
   }
@@ -138,8 +135,7 @@ void add_site_commands(CLI::App& app, action& chosen) {
                     "The other site is lost: go on with what the learners have copied");
   promote->add_flag("--dry-run", options->dry_run,
                     "Check both sites and show what would be lost, but change nothing");
-  promote->add_flag("-y,--yes", options->yes,
-                    "Do not ask before a loss, and also move a broker name that has no copy");
+  add_yes_flag(*promote, options->yes);
   add_client_options(*promote, *options);
   promote->footer(
     "It moves all broker names, and can be repeated. Without --force nothing is lost. "
