@@ -172,6 +172,14 @@ bool is_overruled(const site_replica& self, const site_view& sites) {
   return rival != nullptr && own > 0 && chosen_at(rival->role) > own;
 }
 
+bool is_wiped(const site_replica& self, const site_view& sites) {
+  const auto has_log = [&](const site_replica& one) {
+    return one.broker == self.broker && one.log_end.value > 0;
+  };
+  return self.role.is_active && known_choice(self, sites) == 0 && !has_log(self)
+         && std::ranges::none_of(sites.own, has_log) && std::ranges::any_of(sites.other, has_log);
+}
+
 newest_move newest_move_in(const site_view& sites) {
   newest_move result;
   for (const auto* site : {&sites.own, &sites.other})

@@ -51,6 +51,10 @@ wall_time_ms next_choice(const site_replica& self, const site_view& sites, wall_
 /// Whether the other site serves this broker name, and was chosen after this one.
 bool is_overruled(const site_replica& self, const site_view& sites);
 
+/// Whether this site has lost all its stores of a broker name, and the other one has a copy. It
+/// must not begin an empty log then, unless an operator has chosen it since.
+bool is_wiped(const site_replica& self, const site_view& sites);
+
 struct newest_move {
   std::int64_t generation = 0;
   bool is_to_own_site = false;

@@ -36,6 +36,10 @@ constexpr std::chrono::seconds slaves_patience{3};
 /// Official clients poll their routes every 30 s.
 constexpr std::chrono::seconds forwarding_time{70};
 
+constexpr const char* wiped_problem =
+  "this site's stores are empty, and the other site has a copy; start a replica that has its "
+  "store, or move to the other site with cafmq site promote --force";
+
 struct coordinator_state {
   static inline const char* name = "site_coordinator";
 
@@ -48,7 +52,8 @@ struct coordinator_state {
   std::function<void()> after_active;    ///< set while `active` is being ended
   bool is_changing = false;
   bool was_handed_over = false;
-  std::string problem; ///< the role cannot be saved
+  bool was_wiped = false; ///< at the last report
+  std::string problem;    ///< the role cannot be saved
   time_point started{};
   time_point moving_until{};
   time_point keeps_role_until{};
@@ -108,6 +113,9 @@ void add_store_problems(const store_status& store, std::string& to) {
 void report(pointer self) {
   auto& state = self->state;
   report_site news{own_entry(state)};
+  const bool waits = !state.active && is_wiped(news.own, sites_of(state));
+  if (waits) news.own.problem = wiped_problem;
+  if (!std::exchange(state.was_wiped, waits) && waits) log::warn("site-empty", wiped_problem);
   for (auto one : sites_of(state).other) {
     if (one.broker != news.own.broker) continue;
     if (news.own.is_master && !one.role.is_active && (one.lag_bytes < 0 || !is_running(one)))
@@ -318,7 +326,7 @@ void decide(pointer self) {
   if (state.learner) return follow_master(self, sites);
   if (!state.active) {
     if ((state.directory->has_asked_all() || now >= state.started + start_patience)
-        && !is_overruled(own, sites))
+        && !is_overruled(own, sites) && !is_wiped(own, sites))
       begin_active(self);
   } else if (!own.role.is_active
              && (now >= state.keeps_role_until || still_electable(own, sites.own).empty())) {

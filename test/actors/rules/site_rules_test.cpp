@@ -109,4 +109,15 @@ TEST_CASE("site_rules: no master follows another name to a site that is abandone
   CHECK(next_step(self, {{self}, {follower, moved}}, false).what == kind::stay);
 }
 
+TEST_CASE("site_rules: an empty site waits only while the other has the only copy") {
+  auto self = master("east", 1);
+  self.log_end = {};
+  const auto copy = learner("west", 1);
+  CHECK(is_wiped(self, {{self}, {copy}}));
+  CHECK_FALSE(is_wiped(self, {{self}, {}}));
+  CHECK_FALSE(is_wiped(self, {{self, master("east", 2)}, {copy}}));
+  self.role = with_choice(self.role, 200);
+  CHECK_FALSE(is_wiped(self, {{self}, {copy}}));
+}
+
 } // namespace site_rules_test
