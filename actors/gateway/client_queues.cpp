@@ -4,6 +4,7 @@
 
 #include "actors/gateway/client_limits.hpp"
 #include "actors/rules/light_rules.hpp"
+#include "actors/rules/tool_client.hpp"
 
 namespace cafmq::gateway {
 
@@ -52,12 +53,18 @@ void client_queues::forget(const group_name& group) {
 }
 
 void client_queues::offset_fetched(const group_name& group, const queue_position& committed) {
-  if (committed.offset.value > 0 && fetched_.size() < client_topics_max)
-    fetched_[{group, committed.queue}] = committed.offset;
+  if (fetched_.size() < client_topics_max) fetched_[{group, committed.queue}] = committed.offset;
   const auto moved = moved_.find({group, committed.queue});
   if (moved == moved_.end()) return;
   moved->second = committed.offset;
   if (committed.offset.value < 0) moved_.erase(moved); // the client chooses where to begin
+}
+
+client_id client_queues::committer(const client_id& client, const group_name& group,
+                                   const local_queue& queue, bool awaits_response) const {
+  return client.value.empty() && (awaits_response || fetched_.contains({group, queue}))
+           ? tool_client()
+           : client;
 }
 
 void client_queues::pulled(const group_name& group, const queue_position& next) {

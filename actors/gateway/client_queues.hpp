@@ -68,6 +68,10 @@ public:
   /// The client was told the committed offset. That includes every earlier reset, and what other
   /// consumers have committed since.
   void offset_fetched(const group_name& group, const queue_position& committed);
+  /// The id for a commit. A consumer that reconnects can commit before its heartbeat, but unlike a
+  /// tool it awaits no response, and has not asked for the group's offset.
+  client_id committer(const client_id& client, const group_name& group, const local_queue& queue,
+                      bool awaits_response) const;
 
   /// C17: the protocol has no queue generations, so the session remembers where each pull ended.
   void pulled(const group_name& group, const queue_position& next);

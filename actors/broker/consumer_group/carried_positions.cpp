@@ -1,11 +1,11 @@
 #include "actors/broker/consumer_group/carried_positions.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/start_position.hpp"
+#include "actors/rules/tool_client.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
@@ -113,11 +113,10 @@ bool carried_positions::admit_commit(const client_id& client, bool is_push,
   const auto reader = current(position.queue, client, false);
   const auto events = missed(reader, own_entry(reader));
   if (!events || (was_served && !events->has_cut)) return true;
-  if (is_push && !client.value.empty()) return false;
+  const bool is_tool = client == tool_client();
+  if (is_push && !is_tool && !client.value.empty()) return false;
   if (!is_push && position.offset <= events->kept) return true;
-  if (events->has_cut
-      && std::abs(facts_.clock() - table_.cuts().back().time) <= anonymous_commit_window)
-    return false;
+  if (events->has_cut && !is_tool) return false;
   before_unchecked_.emplace(position.queue, stored);
   return true;
 }

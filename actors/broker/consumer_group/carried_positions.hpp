@@ -27,8 +27,8 @@ public:
   queue_offset check_claim(const claim_queue& wanted, queue_offset stored);
   queue_offset check_broadcast_claim(const claim_queue& wanted);
 
-  /// For a commit beyond `stored`. A push consumer has to pull first. Others may be tools, which
-  /// never do, so after a while theirs count, until a reader turns out to carry its position.
+  /// For a commit beyond `stored`. After a cut, a consumer has to pull first. Tools never do, so
+  /// theirs count, until a reader turns out to carry its position.
   bool admit_commit(const client_id& client, bool is_push, const queue_position& position,
                     queue_offset stored);
 

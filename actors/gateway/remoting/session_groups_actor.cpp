@@ -264,6 +264,8 @@ void take_commit(session_pointer self, const command& request, const request_con
   if (!is_permitted(self, to, letter)) return;
   if (!self->state.queues.may_commit(letter.group, position)) return answer(self, to, {});
   letter.positions = {self->state.queues.with_generation(letter.group, position)};
+  letter.client =
+    self->state.queues.committer(letter.client, letter.group, position.queue, !request.is_oneway());
   letter.may_be_carried = may_be_push_consumer(self->state, letter.group);
   ask_broker(self, to, std::move(letter), [=](const offsets_committed&) { answer(self, to, {}); });
 }

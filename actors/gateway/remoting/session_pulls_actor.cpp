@@ -49,10 +49,11 @@ bool awaits_heartbeat(session_pointer self) {
 
 void commit(session_pointer self, const request_context& to, const group_name& group,
             const queue_position& position) {
-  commit_offsets letter{group,
-                        self->state.client,
-                        {self->state.queues.with_generation(group, position)},
-                        may_be_push_consumer(self->state, group)};
+  commit_offsets letter{
+    group,
+    self->state.queues.committer(self->state.client, group, position.queue, false),
+    {self->state.queues.with_generation(group, position)},
+    may_be_push_consumer(self->state, group)};
   self->state.broker.request(
     to.who, std::move(letter), [](const offsets_committed&) {}, [](const caf::error&) {});
 }

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/client_queues.hpp"
+#include "actors/rules/tool_client.hpp"
 
 namespace client_queues_test {
 
@@ -127,6 +128,16 @@ TEST_CASE("client_queues: a commit belongs to the topic that was pulled last") {
   queues.pulled(billing, {first, {10}, {1'000, 3}});
   CHECK(queues.with_generation(billing, {first, {4}}).history == queue_history{1'000, 0});
   CHECK(queues.with_generation(shipping, {first, {4}}).history == queue_history{});
+}
+
+TEST_CASE("client_queues: a tool awaits the response to its commit, or has fetched the offset") {
+  gateway::client_queues session;
+  const local_queue place{{"orders"}, {0}};
+  CHECK(session.committer({}, {"g"}, place, false).value.empty());
+  CHECK(session.committer({}, {"g"}, place, true) == tool_client());
+  session.offset_fetched({"g"}, {place, no_offset});
+  CHECK(session.committer({}, {"g"}, place, false) == tool_client());
+  CHECK(session.committer({"a"}, {"g"}, place, true).value == "a");
 }
 
 } // namespace client_queues_test

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/carried_positions.hpp"
+#include "actors/rules/tool_client.hpp"
 
 namespace cafmq::carried_positions_test {
 
@@ -64,9 +65,12 @@ TEST_CASE_FIXTURE(cut_log, "carried_positions: a recreated topic is a cut at off
 TEST_CASE_FIXTURE(cut_log, "carried_positions: a commit before the first pull skips nothing") {
   auto group = master();
   CHECK_FALSE(group.admit_commit({}, true, {queue, {120}}, stored));
-  now += carried_positions::anonymous_commit_window + 1;
+  CHECK(master().admit_commit(tool_client(), true, {queue, {120}}, stored));
+  now += 3'600'000;
+  CHECK_FALSE(group.admit_commit({}, true, {queue, {120}}, stored));
+  CHECK_FALSE(group.admit_commit({"a"}, false, {queue, {120}}, stored));
   CHECK_FALSE(group.admit_commit({"a"}, true, {queue, {120}}, stored));
-  CHECK(group.admit_commit({}, true, {queue, {120}}, stored));
+  CHECK(group.admit_commit(tool_client(), true, {queue, {120}}, stored));
   CHECK(group.check_claim(carried(120), {120}) == stored);
 }
 
