@@ -22,7 +22,7 @@ void change(pointer self, broker_duty duty, std::function<void()> then) {
   const bool may_lack_confirmed =
     duty == broker_duty::acting ? !state.is_waited_for : state.parts.identity.lacks_messages;
   make_request(self, state.parts.host, caf::infinite,
-               change_duty{duty, 0, state.master, may_lack_confirmed})
+               change_duty{duty, 0, state.master, may_lack_confirmed, state.has_predecessor})
     .then(
       [=](const duty_changed&) {
         if (then) then();

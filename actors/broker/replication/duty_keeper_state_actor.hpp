@@ -51,6 +51,7 @@ struct keeper_state {
   time_point heard{};                          ///< when it gave a sign of life
   std::string problem;                         ///< why it does not lead yet
   bool awaits_slave = false;                   ///< until it comes, or an operator decides
+  bool has_predecessor = false;                ///< a name server knows an earlier master
   std::vector<acting_ended> returned;
   std::size_t open_answers = 0;
 

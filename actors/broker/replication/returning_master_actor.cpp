@@ -218,7 +218,7 @@ void look_for_slaves(pointer self, std::size_t name_server) {
                 for (const auto& one : *away) // they may be on their way back, too
                   if (one.broker.value == self->state.config.broker_name)
                     slaves.try_emplace(one.broker_id, one.address);
-              slaves.erase(self->state.config.broker_id);
+              self->state.has_predecessor |= slaves.erase(self->state.config.broker_id) > 0;
               remember_slaves(self, slaves);
               if (may_hear_of_slaves(self))
                 return self->delayed_send(self, keeper_tick_interval, look_for_name_server{});

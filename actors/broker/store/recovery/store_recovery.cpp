@@ -372,6 +372,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   if (auto restored = restore_expired_queues(contents, expected); !restored)
     return restored.error();
   const auto former = former_queues(contents);
+  const auto former_end = dispatched_until(contents);
   const log_gap last{expected.last_record, expected.end};
   auto start = contents.log.begin();
   const auto vouched_until =
@@ -405,7 +406,10 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   result->rebuilt_for = lacking;
   if (result->newest_time == 0) result->newest_time = store_time_before(contents, result->end);
   const auto stale_bytes = bytes_behind(contents.log, result->end);
-  if (exit == last_exit::crash) result->cut_bytes = stale_bytes;
+  // Records that are lost whole leave nothing behind, except in their queues.
+  if (exit == last_exit::crash)
+    result->cut_bytes =
+      stale_bytes > 0 ? stale_bytes : std::max<std::int64_t>(0, former_end - result->end);
   // What lies behind may look like records, and must not be found by a later recovery.
   // The log may end earlier than at a clean stop, if its last bytes were damaged.
   const bool has_rest = stale_bytes > 0 || contents.damage.covers(result->end)

@@ -54,9 +54,21 @@ bool rebalance_may_repeat(const evidence& seen, const audience& group, story_tim
 }
 
 bool may_reuse_offsets(const evidence& seen) {
-  return std::ranges::any_of(seen.of.steps, [](const step& one) {
-    return changes_store(one.what) && one.what != deed::restore && one.what != deed::power_cut;
-  });
+  const auto& of = seen.of;
+  const auto sets_file_back = [](const step& one) {
+    return destroys(one.what, step_destroys::file);
+  };
+  const auto hides_former_master = [&](const step& one) {
+    return (one.who.empty() && disturbs(one.what, step_disturbs::link))
+           || std::ranges::any_of(one.who, [&](const std::string& node) {
+                return std::ranges::count(of.name_servers, node) > 0
+                       || (one.what == deed::stop && !broker_name_of(of, node).empty());
+              });
+  };
+  return std::ranges::any_of(of.steps, sets_file_back)
+         || (has_step(of, {deed::wipe_disk})
+             && (of.controllers > 0 || is_long_running(of)
+                 || std::ranges::any_of(of.steps, hides_former_master)));
 }
 
 bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message) {

@@ -18,7 +18,8 @@ int interruptions(const evidence& seen, const message_fate& message);
 bool rebalance_may_repeat(const evidence& seen, const audience& group, story_time from,
                           story_time to);
 
-/// Whether a store is wiped or damaged, so that its broker may reuse offsets without knowing.
+/// Whether a broker may reuse offsets without knowing: a file is set back, or a store is wiped and
+/// no node may remember it.
 bool may_reuse_offsets(const evidence& seen);
 
 /// Whether `message` is stored at an offset where the group has received a different message,

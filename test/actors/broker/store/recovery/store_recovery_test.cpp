@@ -105,6 +105,19 @@ TEST_CASE("L5: stale bytes behind the cut are gone: a later recovery does not fi
   CHECK(s.store->recovered().cut_bytes == 0);
 }
 
+TEST_CASE("L5: a recovery notices a last record that has vanished whole") {
+  stage s;
+  for (int i = 0; i < 5; ++i)
+    s.send(batch_of("orders", 0, {"body " + std::to_string(i)}), true);
+  const auto size = s.store->end().value / 5;
+  REQUIRE(s.store->close());
+  s.store.reset();
+  REQUIRE((*s.directory.open(first_segment))->zero_from(4 * size));
+  REQUIRE(s.directory.remove("manifest")); // the operator accepts the loss
+  s.open();
+  CHECK(s.store->recovered().cut_bytes == size);
+}
+
 TEST_CASE("L5: what a recovery has cut off does not come back with the next power cut") {
   stage s;
   for (int i = 0; i < 5; ++i)

@@ -52,6 +52,8 @@ TEST_CASE("remoting limits: a group may miss only messages at offsets that it ha
   told.of.clients[1].settings = {"protocol=ROCKETMQ"};
   CHECK_FALSE(passes()); // the broker knows of a power cut
   told.does(1'002, deed::wipe_disk, {"broker-a"});
+  CHECK_FALSE(passes()); // the name server misses the former master
+  told.does(1'003, deed::stop, {"broker-a"});
   CHECK(passes());
   told.acknowledged(3'000, 2, 1);
   told.stored(2, 1);
