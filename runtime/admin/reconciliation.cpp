@@ -8,6 +8,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/same_write.hpp"
 #include "config/cluster_changes.hpp"
+#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/properties.hpp"
@@ -19,6 +20,7 @@
 #include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/admin/transaction_questions.hpp"
+#include "runtime/format/table.hpp"
 #include "runtime/storage/truncated_store.hpp"
 
 namespace cafmq::reconciling {
@@ -37,15 +39,18 @@ bool is_refusal(errc code) {
 }
 
 /// Each broker has a system topic with its name.
+bool is_store_of(const store_directory& store, const broker_name& broker) {
+  const auto text = store.read_small("config/topics.json");
+  const auto own = read_topics_json(text ? text->value_or("") : "");
+  return own && own->topics.contains({broker.value});
+}
+
 broker_info target_of(const cluster_questions& cluster, const store_directory& store,
                       const broker_name& broker) {
   if (!broker.value.empty()) return cluster.masters({.broker = broker.value}).front();
   auto [masters, missing] = cluster.find_masters();
   if (masters.size() == 1 && missing.empty()) return masters.front();
-  const auto text = store.read_small("config/topics.json");
-  const auto own = read_topics_json(text ? text->value_or("") : "");
-  std::erase_if(masters,
-                [&](const auto& one) { return !own || !own->topics.contains({one.name.value}); });
+  std::erase_if(masters, [&](const auto& one) { return !is_store_of(store, one.name); });
   if (masters.size() != 1)
     refuse(errc::invalid_parameter, "no running master is that of " + store.description()
                                       + "; start it, or name another one with --broker");
@@ -69,6 +74,7 @@ public:
     for (const auto& one : changes_.recalls)
       attempt("topic " + one.request.topic.value, [&] { recall(one); });
     list_undecided();
+    repeat_rollbacks(is_store_of(store, master_.name));
     const auto read = read_truncated(store, [&](truncated_message one) {
       attempt("topic " + one.again.topic.value, [&] { enqueue(one.record, std::move(one.again)); });
       if (batches_.size() >= in_flight_count_max || bytes_ >= in_flight_bytes_max) flush();
@@ -101,6 +107,10 @@ private:
     for (const auto& one : changes_.deleted_groups)
       report_.skipped.push_back("the deletion of group " + one.value);
     if (changes_.has_settings) report_.skipped.emplace_back("a change of the broker's settings");
+    // The group has gone on since, and other messages may have those offsets.
+    for (const auto& [of, time] : changes_.resets)
+      report_.skipped.push_back("the reset of group " + of.first.value + " in topic "
+                                + of.second.value + ", at " + readable_time(time));
   }
 
   static bool is_of_group(const topic_name& topic) {
@@ -194,7 +204,7 @@ private:
            {administration::open_transactions, administration::parked_transactions})
         for (const auto& one : list(cluster_, transactions_max).transactions)
           if (one.broker == master_.name)
-            undecided_.emplace(one.facts.queue.topic, one.facts.unique_key);
+            undecided_.emplace(one.facts.unique_key, one.facts.queue.topic);
     } catch (const refused& end) {
       if (end.why.code != errc::no_permission) throw;
     }
@@ -203,16 +213,74 @@ private:
   /// The master has the half message and lacks the commit. A send would leave it open.
   bool commit_undecided(const record_view& record) {
     const std::string id{find_property(record.properties, property::unique_key)};
-    if (!undecided_.contains({{std::string{record.topic}}, id})) return false;
+    if (!undecided_.contains({id, {std::string{record.topic}}})) return false;
+    return decide(id, record.born_timestamp, transaction_state::commit)
+           == transaction_end::committed;
+  }
+
+  /// Applications reuse ids. `gone`: this transaction is not open at the master.
+  transaction_end decide(const std::string& id, wall_time_ms born, transaction_state state) {
+    const auto listed = undecided_.lower_bound({id, {}});
+    if (listed == undecided_.end() || listed->first != id) return transaction_end::gone;
     try {
       const auto half = administration::describe_transaction(cluster_, id);
-      return half.broker == master_.name && half.message.born_timestamp() == record.born_timestamp
-             && administration::resolve_transaction(cluster_, id, transaction_state::commit)
-                  == transaction_end::committed;
+      return half.broker == master_.name && half.message.born_timestamp() == born
+               ? administration::resolve_transaction(cluster_, id, state)
+               : transaction_end::gone;
     } catch (const refused& end) {
       if (end.why.code != errc::message_not_found) throw;
-      return false; // its producer has just decided
+      return transaction_end::gone; // its producer has just decided
     }
+  }
+
+  void repeat_rollbacks(bool is_own_master) {
+    // A replica without the rollback may have resent the half message.
+    for (const auto& one : changes_.rolled_back)
+      attempt("transactions", [&] { roll_back(one.first, one.second); });
+    for (const auto& one : changes_.rollbacks)
+      attempt("transactions", [&] {
+        if (!is_own_master || !roll_back_common(one))
+          report_.skipped.push_back("the rollback of the message at offset "
+                                    + std::to_string(one.offset.value) + " of " + one.topic.value
+                                    + ", which cannot be read at this broker");
+      });
+  }
+
+  bool roll_back(const std::string& id, wall_time_ms born) {
+    if (decide(id, born, transaction_state::rollback) != transaction_end::rolled_back) return false;
+    report_.restored.push_back("the rollback of message " + id);
+    return true;
+  }
+
+  /// The record of a rollback has only an offset, which means the same message at the master if
+  /// that is in the part of the log that both have. False: it is not.
+  bool roll_back_common(const truncated_changes::rollback& one) {
+    pull_messages request;
+    request.group.value = tools_group;
+    request.client.value = cluster_.core().id();
+    request.topic = one.topic;
+    request.from = one.offset;
+    request.count_max = 1;
+    const auto found = cluster_.try_broker<pulled_messages>(master_, request);
+    if (!found && !is_refusal(code_of(found.error()))) refuse(master_, found.error());
+    if (!found || found->records.size() == 0) return false;
+    const auto half = check_record(found->records.span()).record;
+    if (half.offset != one.offset || half.position >= one.common_end) return false;
+    const std::string id{facts_of(half).unique_key};
+    if (!roll_back(id, half.born_timestamp) && is_committed(half, id))
+      report_.skipped.push_back("the rollback of message " + id + ", which was committed since");
+    return true;
+  }
+
+  bool is_committed(const record_view& half, const std::string& id) {
+    const topic_name topic{own_topic_of(half.properties)};
+    if (!topic_at_master(topic)) return false;
+    const auto found = cluster_.ask_broker<found_messages>(master_, query_messages{topic, id});
+    bool is_found = false;
+    for_each_record(found.records.span(), [&](const record_view& one) {
+      is_found |= one.topic == topic.value && one.born_timestamp == half.born_timestamp;
+    });
+    return is_found;
   }
 
   void enqueue(const record_view& record, send_batch batch) {
@@ -282,7 +350,7 @@ private:
   bool has_tier_ = false;
   std::map<topic_name, std::optional<topic_config>> topics_;
   std::optional<wall_time_ms> last_deletion_;
-  std::set<std::pair<topic_name, std::string>> undecided_;
+  std::set<std::pair<std::string, topic_name>> undecided_;
   std::vector<send_batch> batches_;
   std::size_t bytes_ = 0;
   reconciliation report_;

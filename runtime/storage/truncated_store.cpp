@@ -1,11 +1,15 @@
 #include "runtime/storage/truncated_store.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "actors/broker/reset_records.hpp"
+#include "actors/broker/store/log/log_epochs.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
+#include "actors/broker/store/small_files.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
@@ -99,8 +103,15 @@ class change_collector {
 public:
   truncated_changes found;
 
+  /// `epochs`: of the log that the store follows now.
+  explicit change_collector(std::vector<log_epoch> epochs) : epochs_(std::move(epochs)) {}
+
+  void begin_file() { is_file_start_ = true; }
+
   void learn(const record_view& record) {
+    if (std::exchange(is_file_start_, false)) note_start(record);
     if (record.topic == metadata_topic) return learn_metadata(record);
+    learn_transaction(record);
     if (record.topic != timer_topic) return;
     const auto name = recall_name(record.properties);
     const auto plus = name.find('+');
@@ -112,6 +123,35 @@ public:
   }
 
 private:
+  /// A log is truncated where an epoch of its master begins. Other files continue the previous one.
+  void note_start(const record_view& first) {
+    if (std::ranges::count(epochs_, first.position, &log_epoch::start) == 0) return;
+    common_end_ = first.position;
+    common_time_ = first.store_timestamp;
+    halves_.clear();
+  }
+
+  void learn_transaction(const record_view& record) {
+    if (record.topic == half_ends_topic) {
+      for (const auto& one : read_note(record).ended)
+        end_half(half_topic, one.at, one.end == transaction_end::rolled_back);
+    } else if (const auto decision = parked_decision_of(record)) {
+      end_half(parked_topic, decision->parked, !decision->is_commit);
+    } else if (record.topic == half_topic || record.topic == parked_topic) {
+      halves_[{std::string{record.topic}, record.offset}] = {
+        std::string{facts_of(record).unique_key}, record.born_timestamp};
+    }
+  }
+
+  void end_half(std::string_view topic, queue_offset offset, bool is_rollback) {
+    const auto half = halves_.extract({std::string{topic}, offset});
+    if (!is_rollback) return;
+    if (half)
+      found.rolled_back.insert(half.mapped());
+    else
+      found.rollbacks.push_back({{std::string{topic}}, offset, common_end_});
+  }
+
   void learn_metadata(const record_view& record) {
     const auto part = decode_metadata_part(record.body);
     if (!part) return;
@@ -123,7 +163,7 @@ private:
         apply(entry, part->snapshot == part->first);
   }
 
-  /// A snapshot also repeats what both logs have. Only a topic says how old it is.
+  /// A snapshot also repeats what both logs have. Only topics and resets say how old they are.
   void apply(const metadata_entry& entry, bool is_snapshot) {
     if (const auto* topics = std::get_if<topic_changes>(&entry)) {
       for (const auto& one : topics->removed) {
@@ -135,6 +175,10 @@ private:
         found.deleted_topics.erase(one.topic);
       }
     }
+    if (const auto* cuts = std::get_if<cut_changes>(&entry))
+      for (const auto& one : cuts->readers)
+        if (const auto time = reset_time_of(one); time && (!is_snapshot || *time >= common_time_))
+          found.resets[{one.group, one.queue.topic}] = *time;
     if (is_snapshot) return;
     found.has_settings |= std::holds_alternative<shared_settings>(entry);
     if (const auto* groups = std::get_if<group_changes>(&entry)) {
@@ -151,6 +195,11 @@ private:
 
   std::string text_; // of a change that spans records
   std::set<std::string> timers_;
+  std::vector<log_epoch> epochs_;
+  bool is_file_start_ = false;
+  log_position common_end_{};
+  wall_time_ms common_time_ = 0;
+  std::map<std::pair<std::string, queue_offset>, std::pair<std::string, wall_time_ms>> halves_;
 };
 
 caf::expected<void> for_each_in(store_directory& directory, const truncated_file& one,
@@ -189,8 +238,11 @@ read_truncated(store_directory& directory, const std::function<void(truncated_me
 caf::expected<truncated_changes> read_truncated_changes(store_directory& directory) {
   const auto files = truncated_files(directory);
   if (!files) return files.error();
-  change_collector changes;
+  const auto epochs = directory.read_small(epochs_path);
+  if (!epochs) return epochs.error();
+  change_collector changes{read_epochs(epochs->value_or("")).value_or(std::vector<log_epoch>{})};
   for (const auto& one : *files) {
+    changes.begin_file();
     if (auto read = for_each_in(directory, one, [&](const auto& record) { changes.learn(record); });
         !read)
       return read.error();

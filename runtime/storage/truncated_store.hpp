@@ -32,12 +32,22 @@ struct truncated_changes {
     recall_in_topic request;
     bool has_timer = false; ///< the recalled message is in the folder, too
   };
+  /// Of a half or parked message that is not in the folder.
+  struct rollback {
+    topic_name topic; ///< where it waits
+    queue_offset offset;
+    log_position common_end; ///< of this log and the master's; 0: unknown
+  };
   std::map<topic_name, topic_config> topics;
   std::map<group_name, group_settings> groups;
   std::set<topic_name> deleted_topics;
   std::set<group_name> deleted_groups;
   bool has_settings = false;
   std::vector<recall> recalls;
+  std::vector<rollback> rollbacks;
+  /// The ids and birth times of those that are in the folder.
+  std::set<std::pair<std::string, wall_time_ms>> rolled_back;
+  std::map<std::pair<group_name, topic_name>, wall_time_ms> resets;
   std::vector<std::string> paths;
 };
 

@@ -1,5 +1,6 @@
 """Moves that go wrong, and what follows them, with two small sites on loopback."""
 
+import json
 import shutil
 import time
 
@@ -53,6 +54,23 @@ class SmallSites(Cluster):
         wait_for(lambda: self.run(f"site promote {site} --force --dry-run", code=None).returncode == 0, f"{site} runs", interval=0.3)
         return self.ask(f"site promote {site} --force")[0]
 
+    def wipe(self, site):
+        self.each(site, "kill")
+        for name in self.nodes:
+            if name.startswith(site):
+                shutil.rmtree(self.folder / name)
+
+    def move_without_the_end(self):
+        """West has been stopped, and east is lost."""
+        self.each("east", "kill")
+        self.each("west", "start")
+        self.force("west")
+
+    def resend_from_east(self):
+        self.each("east", "start")
+        wait_for(self.reports_set_aside, "doctor reports the store", interval=0.5)
+        return self.ask("store truncated east-1 --resend")[0]
+
     def stored(self, topic):
         return sorted(self.cafmq(f"consume {topic} --group audit{time.monotonic_ns()} --from first --idle-exit 2").split())
 
@@ -97,6 +115,78 @@ def test_resend_restores_each_kind_and_goes_on_after_a_refusal(sites):
     assert [sites.stored(one) for one in ("closed", "fresh", "reminders", "payments")] == [["late"]] * 3 + [["decided", "late"]]
     assert [one["body"] for one in sites.ask("message scheduled reminders")] == ["late"]
     assert half not in sites.cafmq("transaction list", code=None)
+
+
+def test_resend_repeats_rollbacks_and_spares_the_transaction_at_a_reused_offset(sites):
+    def begin(body):
+        return sites.ask("produce payments --transaction unknown", text=body)[0]["msgId"]
+    sites.boot()
+    sites.cafmq("topic create payments --type transaction")
+    copied, disputed = begin("copied"), begin("disputed")
+    sites.await_copy("west")
+    sites.each("west", "stop")
+    for half in (copied, disputed, begin("uncopied")):
+        sites.cafmq(f"transaction resolve {half} rollback")
+    sites.move_without_the_end()
+    later = begin("later")
+    sites.cafmq(f"transaction resolve {disputed} commit")
+    done = sites.resend_from_east()
+    assert (done["sent"], done["restored"]) == (0, [f"the rollback of message {copied}"])
+    assert done["notRepeated"] == [f"the rollback of message {disputed}, which was committed since"]
+    assert [one["msgId"] for one in sites.ask("transaction list")] == [later]
+
+
+def test_lost_reset_is_reported_although_no_message_is_lost(sites):
+    sites.boot()
+    for group in ("billing", "earlier"):
+        sites.cafmq(f"consume orders --group {group} --from first --count 1")
+    sites.cafmq("group reset earlier --topic orders --to first")
+    sites.await_copy("west")
+    sites.each("west", "stop")
+    sites.cafmq("group reset billing --topic orders --to first")
+    sites.move_without_the_end()
+    assert [one.split(", at ")[0] for one in sites.resend_from_east()["notRepeated"]] == ["the reset of group billing in topic orders"]
+
+
+def test_wiped_site_begins_no_empty_cluster(sites):
+    sites.boot()
+    sites.wipe("east")
+    sites.each("east", "start")
+    wait_for(lambda: "stores are empty" in sites.cafmq("doctor", code=None), "doctor reports the wait", interval=0.5)
+    assert not any(one.get("masters") for one in sites.show())
+    sites.force("west")
+    sites.await_copy("east")
+    sites.wipe("east")
+    sites.each("east", "start")
+    sites.await_copy("east")
+    sites.cafmq("site promote east")
+    assert sites.stored("orders") == ["copied"]
+
+
+def test_wiped_site_that_was_cut_off_gives_way(sites):
+    sites.boot()
+    sites.wipe("east")
+    sites.force("west")
+    sites.each("west", "stop")
+    sites.each("east", "start")
+    sites.await_master(1)
+    sites.cafmq("topic create orders --queues 2")
+    sites.cafmq("produce orders", text="apart")
+    sites.each("west", "start")
+    sites.await_copy("east")
+    sites.cafmq("store truncated east-1 --resend")
+    assert sites.stored("orders") == ["apart", "copied"]
+
+
+def test_script_can_force_a_broker_name_without_a_copy(sites):
+    sites.boot()
+    sites.each("east", "kill")
+    settings = json.loads(sites.nodes["west-1"].file.read_text())
+    settings["store"]["storePathRootDir"] = "west-b"
+    settings["broker"] |= {"brokerName": "broker-b", "listenPort": free_port()}
+    sites.start("west-b", settings)
+    wait_for(lambda: "EMPTY" in sites.cafmq("site promote west --force --dry-run", code=None), "broker-b is known", interval=0.3)
+    assert [one["loss"] for one in sites.ask("site promote west --force")] == ["atLeast", "all"]
 
 
 def test_repeated_resend_finds_its_messages_in_the_tier(sites):

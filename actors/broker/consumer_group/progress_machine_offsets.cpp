@@ -2,6 +2,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/progress_machine.hpp"
+#include "actors/broker/reset_records.hpp"
 #include "actors/rules/start_position.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
@@ -35,7 +36,7 @@ caf::error progress_machine::commit(const group_member& who, const commit_offset
       return make_error(
         errc::system_busy,
         "the offsets of topic " + one.queue.topic.value
-          + " may have been reused; pull from it before you commit, or try again in two minutes");
+          + " may have been reused; pull from it before you commit, or reset the group");
   }
   if (request.may_be_carried) {
     if (auto refused = check_carried(request)) return refused;
@@ -200,6 +201,8 @@ void progress_machine::apply_resets() {
       set_offset({one.queue, one.offset, {before.history.topic_created, 0}},
                  progress_effects::cause::reset);
     resets_.raise_generation(one.queue);
+    if (!one.queue.topic.value.starts_with(light_prefix))
+      facts_.cuts.save(reset_record(group_, one.queue.topic, facts_.clock()));
   }
   for (const auto ticket : resets_.take_finished())
     effects_.finished_resets.push_back(ticket);

@@ -10,6 +10,7 @@
 #include "actors/broker/store/recovery/store_inventory.hpp"
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
@@ -107,6 +108,11 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   }
   if (auto saved = set_acknowledges_all(false); !saved) return saved;
   if (!how.is_anew && has_undone_deletion(how)) return copy_afresh(how);
+  // An end without messages is usually dropped, but a site that was left has confirmed its changes.
+  if (!how.is_anew && !how.epochs.empty() && is_metadata_from(how.keep_until)
+      && generation_of(how.epochs.back().number) > generation_of(contents_->epochs.newest())
+      && has_operator_changes(*contents_, how.keep_until, acknowledged_))
+    if (auto kept = set_aside_end(*contents_, how.keep_until, visible_, true); !kept) return kept;
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
   if (how.is_anew || view_->max(catalog_queue()) < catalog_end_) reload_catalog();
   if (!changed) return changed;

@@ -99,8 +99,9 @@ void add_truncated_command(CLI::App& store, action& chosen) {
   command->footer(
     "A replica sets aside what its new master lacks. The messages keep their ids, delivery times "
     "and open transactions. Consumers get them again if they had them before the truncation. In a "
-    "compacted topic, a key keeps its newer value. --resend also restores topics, groups, recalls "
-    "and commits. It goes on after a refusal, and then keeps the files and exits with 1.\n"
+    "compacted topic, a key keeps its newer value. --resend also restores topics, groups, recalls, "
+    "commits and rollbacks. It goes on after a refusal, and then keeps the files and exits with "
+    "1.\n"
     "--json prints the lines of store dump, or with --resend one line: sent, recalled, refused, "
     "restored, notRepeated.");
   command->callback([&chosen, options] { chosen = [options] { return run_truncated(*options); }; });

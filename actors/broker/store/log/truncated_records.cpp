@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/broker/reset_records.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/big_endian.hpp"
@@ -44,7 +45,37 @@ caf::expected<void> set_aside_segments(store_contents& contents, log_position be
   return caf::unit;
 }
 
+bool is_operator_change(const metadata_entry& entry) {
+  if (const auto* cuts = std::get_if<cut_changes>(&entry))
+    return std::ranges::any_of(cuts->readers,
+                               [](const auto& one) { return reset_time_of(one).has_value(); });
+  return std::holds_alternative<topic_changes>(entry)
+         || std::holds_alternative<group_changes>(entry)
+         || std::holds_alternative<shared_settings>(entry);
+}
+
 } // namespace
+
+bool has_operator_changes(const store_contents& contents, log_position begin, log_position end) {
+  bool is_found = false;
+  std::string text;
+  const auto visit = [&](const record_view& record) {
+    const auto part = decode_metadata_part(record.body);
+    if (!part) return;
+    if (part->first == record.offset) text.clear();
+    text += part->text;
+    if (const auto change = part->is_last ? decode_metadata_change(text) : std::nullopt)
+      is_found |= std::ranges::any_of(*change, is_operator_change);
+  };
+  for (auto at = begin; at < end && !is_found;) {
+    const auto reading = contents.log.read(at);
+    const auto size = std::min<std::int64_t>(std::ssize(reading.bytes), end - at);
+    if (size == 0) break;
+    for_each_truncated(reading.bytes.first(static_cast<std::size_t>(size)), visit);
+    at = at + size;
+  }
+  return is_found;
+}
 
 caf::expected<void> set_aside_records(store_contents& contents, log_position first,
                                       std::span<const std::uint8_t> records,

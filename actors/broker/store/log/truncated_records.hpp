@@ -31,6 +31,9 @@ caf::expected<void> set_aside_end(store_contents& contents, log_position begin, 
 caf::expected<void> set_aside_all(store_contents& contents, log_position end,
                                   bool was_acknowledged);
 
+/// Whether the log from `begin` to `end` changes a topic, a group or a setting, or resets a group.
+bool has_operator_changes(const store_contents& contents, log_position begin, log_position end);
+
 struct truncated_file {
   std::string path; ///< in the store
   wall_time_ms stored = 0;
