@@ -170,6 +170,7 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
 bool record_watch::takes_over_site(const std::string& master) {
   const auto broker = broker_name_of(story_, master);
   const bool is_standby = is_in_standby_site(story_, master);
+  if (has_missed_move(cluster_, story_, master)) return false;
   if (std::exchange(is_led_by_standby_[broker], is_standby) == is_standby) return false;
   for (auto [key, entry] : contents_of(cluster_, story_, {master}).records) {
     if (const auto recall = recalls_.find({broker, key}); recall != recalls_.end())

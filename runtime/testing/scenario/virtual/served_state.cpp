@@ -8,6 +8,7 @@
 #include "actors/broker/store/store_view.hpp"
 #include "messages/admin.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/delay.hpp"
 #include "runtime/testing/scenario/virtual/log_contents.hpp"
 
 namespace cafmq::scenario {
@@ -81,6 +82,15 @@ std::string expiry_difference(const store_view& own, const store_view& master, c
   return {};
 }
 
+/// A replica has a queue for each of its own delay levels, which may be more than its master has.
+bool is_as_logged(topic_config own, const topic_config& logged) {
+  if (own.topic.value == schedule_topic && own.write_queues > logged.write_queues) {
+    own.read_queues = logged.read_queues;
+    own.write_queues = logged.write_queues;
+  }
+  return own == logged;
+}
+
 std::string metadata_difference(simulation::simulated_cluster& cluster,
                                 const std::string& replica) {
   const auto topics =
@@ -94,7 +104,7 @@ std::string metadata_difference(simulation::simulated_cluster& cluster,
     for (const auto& topic : topics->topics)
       if (const auto found = tables.topics().find(topic.topic);
           topic.topic.value != auto_create_topic_key
-          && (found == tables.topics().end() || found->second != topic))
+          && (found == tables.topics().end() || !is_as_logged(topic, found->second)))
         return "its topic " + topic.topic.value + " is not the one of its log";
   for (const auto& group : groups->groups)
     for (const auto& own : group.offsets)

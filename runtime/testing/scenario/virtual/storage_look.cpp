@@ -1,5 +1,7 @@
 #include "runtime/testing/scenario/virtual/storage_look.hpp"
 
+#include "actors/broker/store/store_view.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
@@ -14,6 +16,7 @@ std::vector<audit_entry> first_offsets(simulation::simulated_cluster& cluster, c
     const auto broker = cluster.broker(replica.name);
     const auto status = cluster.system.ask<broker_status>(broker, get_broker_status{});
     if (!status || status->replication.duty != broker_duty::leading) continue;
+    if (has_missed_move(cluster, of, replica.name)) continue;
     for (const auto& topic : of.topics)
       if (const auto stats = cluster.system.await<topic_stats>(
             broker, get_topic_stats{{topic.name}}, std::chrono::milliseconds{50}))
@@ -115,6 +118,18 @@ std::string unshown_keys(simulation::simulated_cluster& cluster, const story& of
           && shown(replica, topic.name) < shown(master, topic.name))
         return replica + " does not show the newest messages of " + topic.name + " yet";
   return {};
+}
+
+bool has_missed_move(simulation::simulated_cluster& cluster, const story& of,
+                     const std::string& master) {
+  const auto generation = [&](const std::string& replica) {
+    const auto view = cluster.runs(replica) ? cluster.stored(replica) : nullptr;
+    return view ? generation_of(view->log_epoch()) : 0;
+  };
+  return has_standby(of)
+         && std::ranges::any_of(replicas_of(of, master), [&](const std::string& one) {
+              return generation(one) > generation(master);
+            });
 }
 
 } // namespace cafmq::scenario

@@ -34,4 +34,9 @@ std::map<local_queue, queue_offset> replicated_offsets(simulation::simulated_clu
 std::string unshown_keys(simulation::simulated_cluster& cluster, const story& of,
                          const std::string& master);
 
+/// Whether the other site has taken over. Until the old one hears that, it goes on with its own
+/// elections and offsets.
+bool has_missed_move(simulation::simulated_cluster& cluster, const story& of,
+                     const std::string& master);
+
 } // namespace cafmq::scenario

@@ -85,6 +85,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<register_replica>())
       tell_if_new(duties_.registered(who, what.get_as<register_replica>(0).replica));
+    else if (what.match_elements<register_in_zone>())
+      tell_if_new(duties_.registered(who, what.get_as<register_in_zone>(0).registration.replica));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
     else if (what.match_elements<send_batch>())
