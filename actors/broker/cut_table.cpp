@@ -1,5 +1,7 @@
 #include "actors/broker/cut_table.hpp"
 
+#include "actors/broker/broadcast_members.hpp"
+
 namespace cafmq {
 
 bool cut_table::apply(const cut_changes& changes) {
@@ -13,6 +15,10 @@ bool cut_table::apply(const cut_changes& changes) {
   for (const auto& reader : changes.readers) {
     auto& known = readers_[reader.group];
     const auto key = key_of(reader);
+    if (reader.queue.id == membership_queue && reader.cut_epoch == membership_ended) {
+      has_changed |= known.erase(key) > 0;
+      continue;
+    }
     if (reader.is_broadcasting && known.size() >= broadcast_readers_max && !known.contains(key))
       known.erase(known.begin());
     has_changed |= std::exchange(known[key], reader) != reader;
@@ -22,7 +28,9 @@ bool cut_table::apply(const cut_changes& changes) {
 
 void cut_table::forget(const topic_name& topic) {
   for (auto& [group, known] : readers_)
-    std::erase_if(known, [&](const auto& one) { return one.second.queue.topic == topic; });
+    std::erase_if(known, [&](const auto& one) {
+      return one.second.queue.topic == topic && one.second.queue.id != membership_queue;
+    });
 }
 
 const checked_reader* cut_table::find(const checked_reader& reader) const {

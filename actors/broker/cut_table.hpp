@@ -13,6 +13,7 @@ namespace cafmq {
 
 /// The lossy cuts of a log, and the remoting consumers that have passed them (decision 0043). Of a
 /// clustering group it keeps the last reader of each queue. A forgotten reader repeats messages.
+/// It also has the rows of broadcast_members.hpp, which outlast the deletion of a topic.
 class cut_table {
 public:
   static constexpr std::size_t cuts_max = 256;

@@ -51,55 +51,36 @@ std::optional<std::string> drain_to_cancel(const std::map<std::string, broker_se
   return std::ranges::max_element(cycle, {}, rank)->first;
 }
 
-void broadcast_progress::follow(const std::vector<group_summary>& groups) {
-  auto former = std::exchange(readers_, {});
-  for (const auto& group : groups)
-    for (const auto& one : group.subscriptions)
-      for (const std::pair key{one.topic, group.group}; const auto& client : group.clients)
-        readers_[key].try_emplace(client, std::move(former[key][client]));
-}
-
-void broadcast_progress::note(const pull_messages& pull) {
-  const auto group = readers_.find({pull.topic, pull.group});
-  if (group == readers_.end()) return;
-  if (const auto member = group->second.find(pull.client); member != group->second.end())
-    member->second[pull.queue] = std::max(pull.from, queue_offset{});
-}
-
-void broadcast_progress::add_unread(
-  std::vector<unread_count>& to,
-  const std::function<std::vector<queue_offset>(const topic_name&)>& ends_of) const {
-  for (const auto& [key, members] : readers_) {
-    const auto ends = ends_of(key.first);
-    std::int64_t most = 0;
-    for (const auto& [client, offsets] : members) {
-      std::int64_t unread = 0;
-      for (queue_id id; const auto end : ends) {
-        unread += end - std::min(end, offsets.contains(id) ? offsets.at(id) : queue_offset{});
-        ++id.value;
-      }
-      most = std::max(most, unread);
-    }
-    if (most > 0) to.push_back({key.first, key.second, most});
-  }
-}
-
 void cluster_readers::add(const group_list& of_broker) {
   for (const auto& group : of_broker.groups) {
     if (!group.consumers) continue;
     if (group.members > 0) online.insert(group.group);
-    if (group.model == message_model::broadcasting) broadcasting.push_back(group);
     for (const auto& one : group.subscriptions)
-      if (group.model == message_model::broadcasting) broadcast.insert(one.topic);
+      if (group.model == message_model::broadcasting) broadcasting[one.topic].insert(group.group);
     for (const auto& one : group.topics)
       if (group.model != message_model::broadcasting) groups[one.topic].insert(group.group);
   }
 }
 
 unread_plan plan_unread(const broker_config& config, const topic_configs& topics,
-                        const group_list& here, const cluster_readers& readers) {
+                        const group_list& here, const cluster_readers& readers,
+                        const std::vector<group_description>& broadcasts) {
   unread_plan plan;
   auto absent = readers.groups;
+  for (const auto& [topic, groups] : readers.broadcasting)
+    absent[topic].insert(groups.begin(), groups.end());
+  for (const auto& group : broadcasts) {
+    std::map<topic_name, std::int64_t> lags;
+    for (const auto& one : group.queues)
+      if (const auto* topic = topic_among(topics.topics, one.queue.topic);
+          topic != nullptr
+          && one.queue.id.value < std::max(topic->read_queues, topic->write_queues))
+        lags[topic->topic] += one.lag();
+    for (const auto& [topic, lag] : lags) {
+      absent[topic].erase(group.summary.group);
+      if (lag > 0) plan.counted.push_back({topic, group.summary.group, lag});
+    }
+  }
   for (const auto& group : here.groups) {
     if (!group.consumers) continue;
     absent[dead_letter_topic_of(group.group)].erase(group.group); // they are moved
@@ -114,8 +95,7 @@ unread_plan plan_unread(const broker_config& config, const topic_configs& topics
       for (const auto& group : known->second)
         plan.whole.push_back({topic.topic, group});
     } else if (!is_compacted(topic) // its keys are copied
-               && !is_system_topic(topic.topic, config)
-               && !readers.broadcast.contains(topic.topic)) {
+               && !is_system_topic(topic.topic, config)) {
       plan.whole.push_back({topic.topic, {}});
     }
   }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -26,28 +25,11 @@ std::string drain_source_fault(const std::vector<topic_config>& topics);
 /// back a cancelled drain. If one is closed, its timers wait too, so this one cancels its drain.
 std::optional<std::string> drain_to_cancel(const std::map<std::string, broker_settings>& cycle);
 
-/// How far the running members of broadcasting groups have pulled.
-class broadcast_progress {
-public:
-  /// Forgets all other members.
-  void follow(const std::vector<group_summary>& groups);
-  void note(const pull_messages& pull);
-  /// Counts for the slowest member of each group. `ends_of` gives a topic's offsets by queue id.
-  void add_unread(std::vector<unread_count>& to,
-                  const std::function<std::vector<queue_offset>(const topic_name&)>& ends_of) const;
-
-private:
-  using offsets_by_member = std::map<client_id, std::map<queue_id, queue_offset>>;
-
-  std::map<std::pair<topic_name, group_name>, offsets_by_member> readers_;
-};
-
 /// Which groups consume which topics, on any broker of a cluster.
 struct cluster_readers {
   std::map<topic_name, std::set<group_name>> groups;
   std::set<group_name> online;
-  std::set<topic_name> broadcast;          ///< their consumers keep the offsets themselves
-  std::vector<group_summary> broadcasting; ///< as each broker lists them
+  std::map<topic_name, std::set<group_name>> broadcasting; ///< with running members
 
   void add(const group_list& of_broker);
 };
@@ -59,8 +41,10 @@ struct unread_plan {
   std::vector<unread_count> whole;
 };
 
-/// Pre: `readers` includes the groups `here`.
+/// Pre: `readers` includes the groups `here`. `broadcasts`: fresh descriptions of those
+/// that broadcast.
 unread_plan plan_unread(const broker_config& config, const topic_configs& topics,
-                        const group_list& here, const cluster_readers& readers);
+                        const group_list& here, const cluster_readers& readers,
+                        const std::vector<group_description>& broadcasts);
 
 } // namespace cafmq

@@ -116,8 +116,8 @@ public:
                                      const broker_choice& where = {});
   /// On those masters of the choice that have the topic. When it loses queues, these take no new
   /// messages at once, and can be read until every group has consumed them. So it takes several
-  /// calls, see `changed_topic`; a program may stop in between. Broadcasting groups keep their
-  /// offsets themselves and are not waited for. Failures: topic_not_exist, when none has it, and as
+  /// calls, see `changed_topic`; a program may stop in between. Each member of a broadcasting
+  /// group is waited for. Failures: topic_not_exist, when none has it, and as
   /// `create_topic`.
   result<changed_topic> update_topic(const topic_name& topic, const topic_alteration& change,
                                      const broker_choice& where = {},

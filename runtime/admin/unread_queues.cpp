@@ -18,8 +18,7 @@ std::vector<group_description> groups_on(const cluster_questions& cluster,
                                          const broker_info& broker) {
   std::vector<cafmq::describe_group> requests;
   for (const auto& summary : cluster.ask_broker<group_list>(broker, list_groups{}).groups)
-    if (summary.consumers && summary.model != message_model::broadcasting)
-      requests.push_back({summary.group, true});
+    if (summary.consumers) requests.push_back({summary.group, true});
   std::vector<group_description> groups;
   for (auto& group : cluster.ask_many<group_description>(broker, requests))
     if (group)
@@ -74,8 +73,12 @@ std::vector<unread_messages> find_unread(const cluster_questions& cluster,
                                          const unread_query& query) {
   std::vector<unread_messages> found;
   for (const auto& broker : cluster.masters(query.where)) {
-    const auto groups =
+    auto groups =
       query.includes_read ? std::vector<group_description>{} : groups_on(cluster, broker);
+    // Their positions are only lower bounds, which matter where queues are removed.
+    std::erase_if(groups, [&](const group_description& one) {
+      return query.first_queue == 0 && one.summary.model == message_model::broadcasting;
+    });
     const auto limit = time_limit_of(cluster, broker, query);
     for (const auto& topic : topics_for(cluster, broker, query)) {
       const auto stored = cluster.try_broker<topic_stats>(broker, get_topic_stats{topic});

@@ -16,8 +16,8 @@ struct queue_range {
 };
 
 /// What would be lost if nobody read these queues of a topic any more: `stored` says what is in
-/// them, `groups` are the consumer groups of the broker. Broadcasting groups keep their offsets
-/// themselves, so they do not count.
+/// them, `groups` are the consumer groups of the broker. Only a fresh description has the
+/// queues of a broadcasting group.
 std::vector<unread_messages> unread_messages_in(const topic_name& topic, const broker_name& broker,
                                                 const topic_stats& stored,
                                                 const std::vector<group_description>& groups,

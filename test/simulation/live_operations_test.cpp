@@ -467,33 +467,4 @@ TEST_CASE("drain: of brokers that are drained into each other, an open or restor
   CHECK(drain_to_cancel({{"a", closed}, {"b", restored}}) == "b");
 }
 
-TEST_CASE_FIXTURE(live_stage, "drain: it waits for the slowest member of a broadcasting group") {
-  for (const auto* body : {"one", "two", "three"})
-    must<send_receipt>(message(body));
-  join_consumer_group member;
-  member.group = {"caches"};
-  member.model = message_model::broadcasting;
-  member.subscriptions = {{{"orders"}}};
-  for (const auto* client : {"fast", "slow"}) {
-    member.client = {client};
-    REQUIRE(system.ask_from<group_joined>(system.spawn_probe(), broker("a"), member));
-  }
-  change({"drainTo=b"});
-  await_settled();
-  const auto unread_after = [&](const char* client, std::int64_t from) {
-    pull_messages request;
-    request.group = member.group;
-    request.client = {client};
-    request.topic = {"orders"};
-    request.from = {from};
-    must<pulled_messages>(request);
-    system.advance(1s);
-    const auto unread = drain().unread;
-    return unread.empty() ? 0 : unread.front().messages;
-  };
-  CHECK(unread_after("fast", 3) == 3);
-  CHECK(unread_after("slow", 1) == 2);
-  CHECK(unread_after("slow", 3) == 0);
-}
-
 } // namespace cafmq::live_operations_test

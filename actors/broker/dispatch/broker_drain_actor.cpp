@@ -24,7 +24,6 @@ struct drain_desk {
   drain_handle actor; ///< null: this broker is not being drained
   drain_status status;
   bool began_here = false; ///< this master has led since before the drain
-  broadcast_progress broadcasts;
 };
 
 namespace {
@@ -77,15 +76,6 @@ void take_progress_of_drain(pointer self, drain_progressed& news) {
   auto& desk = *broker.drain;
   if (!desk.actor || self->current_sender() != desk.actor.address()) return;
   const auto before = std::exchange(desk.status, std::move(news.status));
-  desk.broadcasts.follow(news.broadcasting);
-  if (desk.status.phase == drain_phase::closed)
-    desk.broadcasts.add_unread(desk.status.unread, [&](const topic_name& name) {
-      const auto* topic = open_topic(broker, name);
-      std::vector<queue_offset> ends;
-      for (queue_id id; topic != nullptr && id.value < topic->read_queues; ++id.value)
-        ends.push_back(broker.parts.stored_end({name, id}));
-      return ends;
-    });
   broker.parts.counters->moves_timers = desk.status.phase == drain_phase::closed;
   if (desk.status.phase != before.phase) announce_topics(self);
 }
@@ -98,10 +88,6 @@ std::int32_t routed_permission(const state& broker) {
 bool is_drained_of(const state& broker, const topic_name& topic) {
   const auto& status = broker.drain->status;
   return status.is_settled && std::ranges::count(status.unread, topic, &unread_count::topic) == 0;
-}
-
-void note_pull_for_drain(const state& broker, const pull_messages& pull) {
-  if (broker.drain->actor) broker.drain->broadcasts.note(pull);
 }
 
 bool may_have_moved_timers(const state& broker) {

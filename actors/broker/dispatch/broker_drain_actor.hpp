@@ -15,8 +15,6 @@ void take_progress_of_drain(pointer self, drain_progressed& news);
 std::int32_t routed_permission(const state& broker);
 /// Whether a drain has left nothing of this topic here.
 bool is_drained_of(const state& broker, const topic_name& topic);
-/// Only its pulls show how far a broadcasting consumer is.
-void note_pull_for_drain(const state& broker, const pull_messages& pull);
 /// Also before a restart or a failover, after which the drain begins with its first phase.
 bool may_have_moved_timers(const state& broker);
 caf::result<drain_status> report_drain(pointer self, const get_drain_status& request);

@@ -28,6 +28,7 @@ void drop(pointer self, const delete_group& request, deletion promise) {
         if (keeps_offsets) groups.deleted.insert(group);
         note_group_changes(self, {{group, {}}});
         groups.send_backs.erase(group);
+        groups.entries[group].broadcasters.clear();
         if (groups.entries[group].producers)
           groups.entries[group].is_closed = false;
         else

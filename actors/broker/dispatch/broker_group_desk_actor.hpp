@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/broadcast_members.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "actors/support/rate_meter.hpp"
@@ -21,6 +22,14 @@ caf::error too_many(const state& broker, const std::string& what);
 
 /// The groups that a broker knows, and their actors.
 struct group_desk {
+  /// A member of a broadcasting group that has joined this master.
+  struct broadcaster {
+    caf::actor_addr process{};
+    std::set<topic_name> topics{};
+    broadcast_position position{};
+    bool is_native = false;
+    bool is_joining = false;
+  };
   /// A consumer or producer group of this broker. Its actors are made when they are first needed.
   struct entry {
     consumer_group_handle consumers; ///< null: none yet, or it died
@@ -33,6 +42,7 @@ struct group_desk {
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
     /// Requests that wait until the group's offsets are read and its actor is there.
     std::vector<std::function<void(const caf::expected<consumer_group_handle>&)>> waiting;
+    std::map<client_id, broadcaster> broadcasters{};
   };
 
   std::map<group_name, group_settings> on_disk;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 
+#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
@@ -144,8 +145,10 @@ caf::result<group_joined> join_consumers(pointer self, const join_consumer_group
     return refused;
   auto joining = request;
   joining.notifies_members = settings == nullptr || settings->notifies_members;
+  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto result = to_group<group_joined>(self, joining);
   note_subscriptions(self, request);
+  note_broadcast_join(self, request, sender);
   return result;
 }
 
@@ -179,6 +182,7 @@ void take_unlock(pointer self, const unlock_queues& notice) {
 /// they were kept, would count in the new topic.
 caf::result<offsets_committed> take_commit(pointer self, const commit_offsets& request) {
   const auto& broker = self->state;
+  if (take_broadcast_report(self, request)) return offsets_committed{};
   if (is_light_group(broker, request.group)) return commit_light_group(self, request);
   if (settings_of(broker, request.group) == nullptr) return no_group(broker, request.group);
   auto kept = request;
@@ -281,6 +285,7 @@ void remember_group(pointer self, const group_name& group) {
 void forget_offsets_in(pointer self, const topic_name& topic) {
   auto& broker = self->state;
   self->send(broker.parts.metadata_store, forget_offsets{topic, {}});
+  forget_broadcast_positions(broker, topic);
   for (auto& [group, entry] : broker.groups->entries) {
     if (entry.consumers)
       self->send(entry.consumers, forget_topic{topic});

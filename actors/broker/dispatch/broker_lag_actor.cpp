@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "messages/message_type.hpp"
@@ -61,6 +62,7 @@ caf::result<group_list> take_list(pointer self, const list_groups& request) {
 
 caf::result<group_description> describe(pointer self, const describe_group& request) {
   if (!can_be_described(self->state, request.group)) return no_group(self->state, request.group);
+  if (request.fresh) return describe_with_broadcasts(self, running_lag_monitor(self), request);
   return self->delegate(running_lag_monitor(self), request);
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/broker/dispatch/broker_drain_actor.hpp"
+#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_lag_actor.hpp"
@@ -156,7 +156,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   if (settings_of(broker, pull.group) == nullptr && !is_tools_group(pull.group)
       && !check_duty(broker, service::groups))
     remember_group(self, pull.group);
-  note_pull_for_drain(broker, pull);
+  note_broadcast_pull(broker, pull);
   const auto family = pull.broadcasting ? nullptr : broker.lanes->family_of(pull.group);
   if (family) self->state.lanes->note_read(*family, {pull.group, **topic, &pull.filter});
   auto grant = grant_for(self, pull, **topic, false);

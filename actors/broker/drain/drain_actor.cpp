@@ -20,7 +20,7 @@ void end_round(pointer self, std::string problem) {
   if (!problem.empty() && status.phase == drain_phase::withdrawing)
     status.phase = drain_phase::preparing;
   status.problem = std::move(problem);
-  self->send(self->state.host, drain_progressed{status, self->state.readers.broadcasting});
+  self->send(self->state.host, drain_progressed{status});
   self->delayed_send(self, between_rounds, next_round{});
 }
 

@@ -86,7 +86,24 @@ void count_parked(pointer self, queue_offset from, const parked_set& open, const
   });
 }
 
-void count_unread(pointer self, const topic_configs& all, const step& then) {
+using shared_descriptions = std::shared_ptr<std::vector<group_description>>;
+
+/// While all members are offline, only the description says that a group broadcasts.
+void describe_broadcasts(pointer self, const group_list& groups, const shared_descriptions& into,
+                         const step& then) {
+  auto candidates = groups.groups;
+  std::erase_if(candidates, [](const auto& one) { return !one.consumers || !one.topics.empty(); });
+  const auto describe = [=](const group_summary& one, const step& next) {
+    ask(self, self->state.host, describe_group{one.group, true}, [=](group_description& found) {
+      if (found.summary.model == message_model::broadcasting) into->push_back(std::move(found));
+      next();
+    });
+  };
+  in_turn(std::move(candidates), describe, then);
+}
+
+void count_unread(pointer self, const topic_configs& all, const shared_descriptions& broadcasts,
+                  const step& then) {
   struct queue_range {
     unread_count of;
     std::int32_t first_queue = 0;
@@ -104,7 +121,7 @@ void count_unread(pointer self, const topic_configs& all, const step& then) {
   list_upper_bounds(self, [=](const group_list& groups) {
     auto& readers = self->state.readers;
     readers.add(groups);
-    auto plan = plan_unread(self->state.config, all, groups, readers);
+    auto plan = plan_unread(self->state.config, all, groups, readers, *broadcasts);
     *unread = std::move(plan.counted);
     std::vector<queue_range> ranges;
     ranges.reserve(plan.whole.size());
@@ -152,15 +169,18 @@ void work_off_backlog(pointer self, const step& then) {
   const auto& host = self->state.host;
   ask(self, host, get_broker_status{}, [=](const broker_status& before) {
     ask(self, host, get_topic_configs{}, [=](const topic_configs& all) {
+      const auto broadcasts = std::make_shared<shared_descriptions::element_type>();
       const step count = [=] {
-        count_parked(self, {}, std::make_shared<parked_set::element_type>(),
-                     [=] { count_unread(self, all, [=] { settle(self, before.store, then); }); });
+        count_parked(self, {}, std::make_shared<parked_set::element_type>(), [=] {
+          count_unread(self, all, broadcasts, [=] { settle(self, before.store, then); });
+        });
       };
       ask(self, host, list_groups{}, [=](const group_list& groups) {
+        const step describe = [=] { describe_broadcasts(self, groups, broadcasts, count); };
         in_turn(
           queues_to_move(all, groups),
           [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          [=] { copy_keys(self, count); });
+          [=] { copy_keys(self, describe); });
       });
     });
   });

@@ -111,6 +111,15 @@ caf::result<retention_facts> facts_for(pointer self, const get_consumer_position
   return promise;
 }
 
+broadcast_members broadcasters_of(pointer self, const group_name& group) {
+  return broadcast_members_in(self->state.parts.tables.cuts().snapshot(&group));
+}
+
+void save_broadcaster(pointer self, const save_broadcast_member& joined) {
+  if (self->state.role != metadata_role::following)
+    change(self, changes_after_join(broadcasters_of(self, joined.group), joined));
+}
+
 /// The successor gets what has gathered with the log. What follows would only be truncated.
 caf::result<copy_complete> hand_over_to(pointer self, std::int64_t member) {
   auto promise = self->make_response_promise<copy_complete>();
@@ -243,6 +252,8 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const log_completed&) { complete_log(self); },
     [=](expect_lossy_cut) { self->state.expects_lossy_cut = true; },
     [=](const save_checked_reader& checked) { save_reader(self, checked.reader); },
+    [=](const save_broadcast_member& joined) { save_broadcaster(self, joined); },
+    [=](const load_broadcast_members& query) { return broadcasters_of(self, query.group); },
     [=](append_epoch_record) { mark_epoch(self); },
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },
     [=](const save_topic_changes& request) { return save_topic_table(self, request.changes); },

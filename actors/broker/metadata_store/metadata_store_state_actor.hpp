@@ -11,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/broadcast_members.hpp"
 #include "actors/broker/epoch_record.hpp"
 #include "actors/broker/light_messages.hpp"
 #include "actors/broker/metadata_messages.hpp"
@@ -42,7 +43,8 @@ using inbox =
                   void(end_topic_wait), retention_facts(get_consumer_positions),
                   offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
                   void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
-                  metadata_saved(save_site_role)>;
+                  metadata_saved(save_site_role), void(save_broadcast_member),
+                  broadcast_members(load_broadcast_members)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;

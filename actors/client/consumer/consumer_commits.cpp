@@ -33,8 +33,13 @@ void consumer_machine::commit_wanted(const broker_name& broker) {
   if (setup_.config.auto_commit && !context_.broadcasting()
       && commit_to(broker, commit_scope::changed))
     return;
-  effects_.push_back(
-    tell_group{broker, commit_offsets{{setup_.config.consumer_group}, setup_.client, {}}});
+  commit_offsets response{{setup_.config.consumer_group}, setup_.client, {}};
+  // A broker asks a broadcasting member before it gives up a queue, and stores none of this.
+  if (context_.broadcasting())
+    for (const auto& [queue, consumer] : queues_)
+      if (const auto at = consumer->committable(); at && queue.broker == broker)
+        response.positions.push_back({{queue.topic, queue.id}, *at, consumer->history()});
+  effects_.push_back(tell_group{broker, std::move(response)});
 }
 
 caf::error consumer_machine::commit_position(const message_queue& queue, queue_offset to,

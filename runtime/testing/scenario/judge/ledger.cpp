@@ -312,7 +312,7 @@ private:
       return is_removed_queue(seen_, place.topic, place.queue);
     };
     if (entry.message.copies == 0 && std::ranges::any_of(places_of(entry), is_removed)
-        && (came_later(entry) || (entry.member().broadcasting && !story_.is_strict)))
+        && came_later(entry))
       return allowance::removed_queue;
     if (const auto why = precedes_group(entry)) return why;
     if (reuses_offset(entry)) return allowance::reused_offset;

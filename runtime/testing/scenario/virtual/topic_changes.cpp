@@ -115,8 +115,10 @@ bool topic_changes::is_shrunk(const shrinking_topic& one) {
   if (!stored || !summaries) return false;
   std::vector<group_description> groups;
   for (const auto& summary : summaries->groups) {
-    if (!summary.consumers || summary.model == message_model::broadcasting) continue;
-    auto group = system.ask<group_description>(broker, describe_group{summary.group});
+    if (!summary.consumers) continue;
+    // A group with offsets would wait for its members' commits.
+    auto group =
+      system.ask<group_description>(broker, describe_group{summary.group, summary.topics.empty()});
     if (!group) return false;
     groups.push_back(std::move(*group));
   }

@@ -1,0 +1,55 @@
+#include "actors/broker/broadcast_members.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+namespace cafmq {
+
+namespace {
+
+/// The host of `HOST@PID#TIME`. Empty for an id that outlasts its process.
+std::string_view host_of_generated_id(std::string_view id) {
+  const auto at = id.find('@');
+  constexpr auto none = std::string_view::npos;
+  const bool is_generated =
+    at != none && id.find('#', at) != none && id.find_first_not_of("0123456789#", at + 1) == none;
+  return is_generated ? id.substr(0, at) : std::string_view{};
+}
+
+} // namespace
+
+broadcast_members broadcast_members_in(const cut_changes& of_group) {
+  broadcast_members result;
+  for (const auto& one : of_group.readers)
+    if (one.queue.id == membership_queue) result.topics[one.client].insert(one.queue.topic);
+  return result;
+}
+
+cut_changes changes_after_join(const broadcast_members& known,
+                               const save_broadcast_member& joined) {
+  auto former = known.topics.find(joined.client);
+  if (former != known.topics.end() && former->second == joined.topics) return {};
+  if (const auto host = host_of_generated_id(joined.client.value);
+      former == known.topics.end() && !host.empty())
+    former = std::ranges::find_if(known.topics, [&](const auto& one) {
+      return host_of_generated_id(one.first.value) == host
+             && !std::ranges::binary_search(joined.running, one.first);
+    });
+  cut_changes rows;
+  if (former != known.topics.end())
+    for (const auto& topic : former->second)
+      rows.readers.push_back(
+        {joined.group, {topic, membership_queue}, former->first, true, membership_ended});
+  for (const auto& topic : joined.topics)
+    rows.readers.push_back({joined.group, {topic, membership_queue}, joined.client, true});
+  return rows;
+}
+
+queue_offset broadcast_position::needed_from(const local_queue& queue, const queue_bounds& bounds,
+                                             bool is_running) const {
+  const auto& known = has_only_pulls && is_running ? pulled : consumed;
+  const auto found = known.find(queue);
+  return found == known.end() ? bounds.min : std::max(found->second, bounds.min);
+}
+
+} // namespace cafmq

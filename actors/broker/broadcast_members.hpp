@@ -1,0 +1,57 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "messages/admin.hpp"
+#include "messages/codec/metadata_records.hpp"
+#include "messages/message_carrier.hpp"
+
+// Broadcasting consumers keep their offsets themselves. So that no queue is removed before they
+// have consumed it, the log says who they are, and the master tracks how far they are.
+
+namespace cafmq {
+
+/// A member is logged as a `checked_reader` of this queue in each of its topics.
+inline constexpr queue_id membership_queue{-1};
+/// The `cut_epoch` that removes such a row.
+inline constexpr std::int64_t membership_ended = -1;
+
+/// The members of one group, running or not, with their topics.
+struct broadcast_members {
+  std::map<client_id, std::set<topic_name>> topics{};
+};
+/// To the metadata store. Response: `broadcast_members`.
+struct load_broadcast_members {
+  group_name group;
+};
+/// To the metadata store, after a join.
+struct save_broadcast_member {
+  group_name group;
+  client_id client;
+  std::set<topic_name> topics{};
+  std::vector<client_id> running{}; ///< all members of the group, sorted
+};
+
+broadcast_members broadcast_members_in(const cut_changes& of_group);
+/// The rows to log. A new member whose id is made of its process id replaces an offline one of its
+/// host, as it takes over that one's offset file.
+cut_changes changes_after_join(const broadcast_members& known, const save_broadcast_member& joined);
+
+/// How far one member is on this broker. It is not stored: a new master starts from nothing.
+struct broadcast_position {
+  std::map<local_queue, queue_offset> pulled{};
+  std::map<local_queue, queue_offset> consumed{};
+  bool has_only_pulls = false; ///< a remoting client, or one of an earlier release
+
+  /// The first offset that it may still need. An offline member has lost what it had only pulled.
+  queue_offset needed_from(const local_queue& queue, const queue_bounds& bounds,
+                           bool is_running) const;
+};
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::broadcast_members)
+CAFMQ_LOCAL_MESSAGE(cafmq::load_broadcast_members)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_broadcast_member)

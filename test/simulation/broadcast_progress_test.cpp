@@ -1,0 +1,87 @@
+// A drain waits for each member of a broadcasting group.
+#include "messages/choosing_members.hpp"
+#include "simulation/live_stage.hpp"
+
+namespace cafmq::broadcast_progress_test {
+
+using namespace std::chrono_literals;
+
+struct broadcast_stage : live_testing::live_stage {
+  const group_name caches{"caches"};
+  const local_queue queue{{"orders"}, {0}};
+
+  broadcast_stage() {
+    for (const auto* body : {"one", "two", "three"})
+      must<send_receipt>(message(body));
+    change({"drainTo=b"});
+    await_settled();
+  }
+  void join(const char* client, bool is_remoting) {
+    join_consumer_group member;
+    member.group = caches;
+    member.client = {client};
+    member.model = message_model::broadcasting;
+    member.subscriptions = {{queue.topic}};
+    if (is_remoting) member.sharing.strategy = choosing_strategy;
+    REQUIRE(system.ask_from<group_joined>(system.spawn_probe(), broker("a"), member));
+  }
+  std::int64_t unread() {
+    system.advance(3s);
+    const auto found = await_settled().unread;
+    return found.empty() ? 0 : found.front().messages;
+  }
+  std::int64_t unread_after_pull(const char* client, std::int64_t from) {
+    pull_messages request;
+    request.group = caches;
+    request.client = {client};
+    request.topic = queue.topic;
+    request.from = {from};
+    must<pulled_messages>(request);
+    return unread();
+  }
+};
+
+TEST_CASE_FIXTURE(broadcast_stage,
+                  "drain: it waits for the slowest member of a broadcasting group") {
+  join("fast", true);
+  join("slow", true);
+  CHECK(unread_after_pull("fast", 3) == 3);
+  SUBCASE("which runs") {}
+  SUBCASE("which is offline since before a crash") {
+    restart();
+    join("fast", true);
+    CHECK(unread_after_pull("fast", 3) == 3);
+    CHECK(must<group_description>(describe_group{caches, true}).queues.at(0).owner.value == "slow");
+    join("slow", true);
+  }
+  CHECK(unread_after_pull("slow", 9) == 3);
+  CHECK(unread_after_pull("slow", 1) == 2);
+  CHECK(unread_after_pull("slow", 3) == 0);
+}
+
+TEST_CASE_FIXTURE(broadcast_stage, "drain: a native broadcasting member reports what it consumed") {
+  join("one", false);
+  CHECK(unread_after_pull("one", 3) == 3);
+  SUBCASE("which is no offset of its group") {
+    must<offsets_committed>(commit_offsets{caches, {"one"}, {{queue, {2}}}});
+    CHECK(unread() == 1);
+    CHECK(must<committed_offsets>(fetch_offsets{caches, {queue}}).positions.at(0).offset
+          == no_offset);
+  }
+  SUBCASE("or nothing, if it is of an earlier release") {
+    must<offsets_committed>(commit_offsets{caches, {"one"}, {}});
+    CHECK(unread() == 0);
+  }
+}
+
+TEST_CASE_FIXTURE(broadcast_stage,
+                  "drain: a deleted broadcasting group loses its offline members") {
+  join("gone", true);
+  CHECK(unread() == 3);
+  restart();
+  must<group_deleted>(delete_group{caches});
+  join("new", true);
+  CHECK(unread_after_pull("new", 3) == 0);
+}
+
+} // namespace cafmq::broadcast_progress_test
