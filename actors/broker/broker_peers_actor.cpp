@@ -63,6 +63,10 @@ void broker_peers::ask_peer(const broker_name& broker, capability needed, const 
   });
 }
 
+bool broker_peers::is_missing(const broker_name& broker) const {
+  return std::ranges::count(missing_, broker, &missing_broker::broker) > 0;
+}
+
 bool broker_peers::forget(const caf::actor_addr& who) {
   return std::erase_if(links_, [&](const auto& one) { return one.second.handle.address() == who; })
          > 0;
@@ -82,6 +86,7 @@ void broker_peers::look_up(const topic_name& topic,
       .then(
         [=, this](const cluster_info& cluster) {
           brokers_ = cluster.brokers;
+          missing_ = cluster.missing;
           then(names);
         },
         fail);
@@ -124,6 +129,7 @@ void broker_peers::ask_for_demands(
     .then(
       [=, this](const cluster_info& cluster) {
         brokers_ = cluster.brokers;
+        missing_ = cluster.missing;
         ask();
       },
       [=](const caf::error&) { ask(); });

@@ -26,6 +26,8 @@ public:
                const std::function<void(caf::expected<std::set<broker_name>>)>& then);
   /// Whether a name server has listed any broker yet.
   bool knows_brokers() const { return !brokers_.empty(); }
+  /// Whether the name server expects it back.
+  bool is_missing(const broker_name& broker) const;
   void use_next_name_server() { ++name_server_turn_; }
 
   void ask_for_layouts(const std::set<broker_name>& brokers, const get_layout& request,
@@ -50,6 +52,7 @@ private:
   name_servers name_server_;
   std::size_t name_server_turn_ = 0;
   std::vector<broker_route> brokers_;        ///< as a name server has listed them last
+  std::vector<missing_broker> missing_;      ///< likewise
   std::map<std::string, broker_link> links_; ///< by address
   std::map<std::string, std::vector<on_link>> dials_;
 };

@@ -33,7 +33,8 @@ void pass_barriers(const std::shared_ptr<granted_read>& read, std::size_t first)
     return read->done(read->found, is_blocked ? read_end::blocked : read_end::complete);
   }
   const auto& barrier = policy.barriers[*index];
-  const auto wait = [read, at = barrier.at, next = *index + 1](const unfinished_messages& earlier) {
+  const auto wait = [read, at = barrier_offset(barrier, read->found),
+                     next = *index + 1](const unfinished_messages& earlier) {
     read->is_cut |= wait_at_barrier(at, earlier, read->pull, read->found);
     pass_barriers(read, next);
   };

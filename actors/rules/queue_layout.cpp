@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
+#include "messages/message_type.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -72,13 +74,9 @@ bool has_adopted(const layout_record& record, const queue_layout& layout) {
 }
 
 void adopt_layout(layout_record& record, queue_layout layout, std::vector<std::int64_t> ends) {
-  constexpr std::size_t barriers_max = 64, offsets_max = 65'536;
   auto& barriers = record.barriers;
   // Nothing was stored by a layout that was never agreed.
   if (!std::exchange(record.is_agreed, false) && !barriers.empty()) barriers.pop_back();
-  while (!barriers.empty()
-         && (barriers.size() >= barriers_max || barriers.size() * ends.size() >= offsets_max))
-    barriers.erase(barriers.begin());
   barriers.push_back({version_of(layout), std::move(ends)});
   record.layout = std::move(layout);
 }
@@ -93,6 +91,27 @@ const layout_barrier* barrier_before(const layout_record& record, std::int64_t v
   const auto found =
     std::ranges::lower_bound(record.barriers, version, {}, &layout_barrier::version);
   return found == record.barriers.end() ? nullptr : &*found;
+}
+
+barrier_load barrier_load_of(const layout_record& record) {
+  constexpr std::size_t offsets_max = 65'536, barriers_max = 64, reserve_factor = 8;
+  std::size_t size = 0;
+  for (const auto& one : record.barriers)
+    size += std::max(one.offsets.size(), offsets_max / barriers_max);
+  if (record.barriers.size() < 3 || size < offsets_max / 2) return barrier_load::low;
+  if (size < offsets_max) return barrier_load::high;
+  return size < reserve_factor * offsets_max ? barrier_load::full : barrier_load::exhausted;
+}
+
+caf::error check_barrier_room(const topic_config& before, const topic_config& after,
+                              const std::string& broker) {
+  // A topic can always be made writable again.
+  if (type_of(after) != message_type::fifo || !before.writable()
+      || (after.writable() && after.write_queues == before.write_queues)
+      || barrier_load_of(layout_record_of(before, broker)) < barrier_load::full)
+    return {};
+  return make_error(errc::no_permission,
+                    "FIFO topic " + after.topic.value + " " + too_many_barriers);
 }
 
 } // namespace cafmq

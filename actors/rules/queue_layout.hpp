@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/error.hpp>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -37,5 +38,21 @@ void agree_on_layout(layout_record& record, std::set<std::string> holders);
 
 /// The barrier behind the broker's messages of all earlier versions. Null: there are none.
 const layout_barrier* barrier_before(const layout_record& record, std::int64_t version);
+
+/// Each change leaves a barrier, which is needed while any broker has earlier messages.
+enum class barrier_load : std::uint8_t {
+  low,
+  high,      ///< needless barriers are looked for; there are at least three barriers
+  full,      ///< the topic's queues and permissions cannot be changed
+  exhausted, ///< brokers cannot come or go either
+};
+barrier_load barrier_load_of(const layout_record& record);
+/// Follows the name of the topic in a sentence.
+inline constexpr const char* too_many_barriers =
+  "has had too many changes of its queues or brokers; wait until the messages from before the "
+  "oldest changes have expired, or shorten its retention";
+/// Error: no_permission, if the change needs a barrier for which there is no room.
+caf::error check_barrier_room(const topic_config& before, const topic_config& after,
+                              const std::string& broker);
 
 } // namespace cafmq

@@ -142,11 +142,17 @@ void apply_policy(const read_policy& policy, const pull_messages& pull, pulled_m
   found.suggested_member = 0;
 }
 
+queue_offset barrier_offset(const read_barrier& barrier, const pulled_messages& found) {
+  return barrier.layout_version == 0 ? barrier.at : std::max(barrier.at, found.min);
+}
+
 std::optional<std::size_t> barrier_within(const read_policy& policy, std::size_t first,
                                           const pull_messages& pull, const pulled_messages& found) {
   if (found.status == pull_status::offset_illegal) return std::nullopt;
   for (auto i = first; i < policy.barriers.size(); ++i)
-    if (pull.from <= policy.barriers[i].at && policy.barriers[i].at < found.next) return i;
+    if (const auto at = barrier_offset(policy.barriers[i], found);
+        pull.from <= at && at < found.next)
+      return i;
   return std::nullopt;
 }
 

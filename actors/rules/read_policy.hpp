@@ -87,6 +87,8 @@ void apply_policy(const read_policy& policy, pull_messages& pull);
 /// Completes the response of the queue.
 void apply_policy(const read_policy& policy, const pull_messages& pull, pulled_messages& found);
 
+/// A layout's barrier moves with the start of its queue, because other queues can expire later.
+queue_offset barrier_offset(const read_barrier& barrier, const pulled_messages& found);
 /// The index of the first barrier from `first` on that lies within the response.
 std::optional<std::size_t> barrier_within(const read_policy& policy, std::size_t first,
                                           const pull_messages& pull, const pulled_messages& found);

@@ -6,6 +6,7 @@
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
@@ -259,6 +260,7 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
                                                    + config_.broker_name);
   if (auto refused = check_compaction(find(wanted.topic), wanted)) return refused;
   if (known == topics_.end()) return insert(std::move(wanted), now);
+  if (auto refused = check_barrier_room(known->second, wanted, config_.broker_name)) return refused;
   wanted.created = known->second.created;
   wanted.attributes.erase(layout_attribute);
   if (const auto own = known->second.attributes.find(layout_attribute);

@@ -2,6 +2,7 @@
 
 #include "actors/broker/layouts/layout_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/retired_brokers.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 
@@ -46,13 +47,56 @@ void collect_unfinished(pointer self, std::vector<get_unfinished> requests,
   });
 }
 
-/// A drained broker counts while it runs, because a new group still finds messages there.
+/// Stored messages, or expired ones that a group has popped and not acknowledged.
+void find_any_earlier(pointer self, const get_unfinished& request, const on_unfinished& then) {
+  const auto ask_groups = [=](const group_list& all) {
+    std::vector<get_unfinished> requests;
+    for (const auto& one : all.groups)
+      if (std::ranges::count(one.topics, request.topic, &topic_lag::topic) > 0)
+        requests.push_back({one.group, request.topic, request.ends});
+    collect_unfinished(self, std::move(requests), then);
+  };
+  collect_unfinished(self, {request}, [=](const unfinished_messages& stored) {
+    if (!stored.empty() || std::ranges::count(request.ends, 0) == std::ssize(request.ends))
+      return then(stored);
+    self->broker.request(self->broker.handle(), list_groups{})
+      .then(ask_groups, [=](const caf::error&) { then({true}); });
+  });
+}
+
+void find_backlog(pointer self, const layout_record& record, const get_layout& request,
+                  const on_unfinished& then) {
+  const auto* barrier = barrier_before(record, request.version);
+  const auto version = version_of(record.layout);
+  // The others agree on layouts without a drained broker.
+  const auto own = record.layout.find({record.broker});
+  const bool is_left_behind =
+    request.version > version && own != record.layout.end() && own->second.is_retired;
+  if (barrier == nullptr && !is_left_behind) return then({});
+  const get_unfinished earlier{request.group, request.topic,
+                               barrier != nullptr ? barrier->offsets
+                                                  : self->broker.readable_ends(request.topic)};
+  if (!request.group.value.empty())
+    return collect_unfinished(self, self->ports.holders_of(earlier), then);
+  // Each periodic comparison asks this.
+  if (barrier != nullptr && record.is_agreed && request.version == version
+      && own != record.layout.end() && !own->second.is_retired)
+    return then({barrier->holders.contains(record.broker)});
+  find_any_earlier(self, earlier, then);
+}
+
+/// A new group still finds messages at a drained broker, until an operator has removed that.
 bool is_gone(pointer self, const ordered_topic& topic, const layout_reports::value_type& failed) {
-  const auto share = topic.record.layout.find(failed.first);
+  const auto& broker = failed.first;
+  const auto share = topic.record.layout.find(broker);
+  if (share == topic.record.layout.end() || !share->second.is_retired
+      || !self->peers.knows_brokers())
+    return false;
   const auto code = code_of(failed.second.error());
-  return share != topic.record.layout.end() && share->second.is_retired
-         && self->peers.knows_brokers()
-         && (code == errc::broker_not_exist || code == errc::topic_not_exist);
+  return code == errc::topic_not_exist
+         || (code == errc::broker_not_exist
+             && (!self->peers.is_missing(broker)
+                 || is_retired_by(self->broker.config().retired_brokers, broker)));
 }
 
 /// `was_passed`: the group has consumed later messages, so it does not wait for an absent broker.
@@ -112,6 +156,21 @@ void check_lane_barrier(pointer self, const check_barrier& request, const on_unf
 
 } // namespace
 
+void check_first_barrier_needless(pointer self, const ordered_pointer& topic,
+                                  const std::function<void(bool)>& then) {
+  const auto& barriers = topic->record.barriers;
+  std::set<broker_name> holders;
+  for (const auto& [broker, share] : topic->record.layout)
+    if (barriers[0].holders.contains(broker.value) || barriers[1].holders.contains(broker.value))
+      holders.insert(broker);
+  const auto has_none = [=](const layout_reports::value_type& one) {
+    return one.second ? !one.second->has_backlog : is_gone(self, *topic, one);
+  };
+  self->peers.ask_for_layouts(
+    holders, {topic->name, barriers[1].version},
+    [=](const layout_reports& reports) { then(std::ranges::all_of(reports, has_none)); });
+}
+
 } // namespace cafmq::layouts
 
 namespace cafmq {
@@ -141,11 +200,7 @@ caf::result<layout_report> layout_coordinator::report(const get_layout& request)
       deliver(why);
     });
   };
-  if (const auto* barrier = barrier_before(record, request.version))
-    layouts::collect_unfinished(
-      self, self->ports.holders_of({request.group, request.topic, barrier->offsets}), respond);
-  else
-    respond({});
+  layouts::find_backlog(self, record, request, respond);
   return promise;
 }
 

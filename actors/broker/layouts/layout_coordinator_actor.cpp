@@ -88,6 +88,18 @@ void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layo
   });
 }
 
+void prune_and_end_round(pointer self, const ordered_pointer& topic, const std::string& problem) {
+  if (!topic->record.is_agreed || barrier_load_of(topic->record) == barrier_load::low)
+    return end_layout_round(self, topic, problem);
+  check_first_barrier_needless(self, topic, [=, record = topic->record](bool is_needless) mutable {
+    if (!is_needless || !leads_topic(self, topic) || topic->record != record)
+      return end_layout_round(self, topic, problem);
+    record.barriers.erase(record.barriers.begin());
+    topic->wants_round = true;
+    store_layout(self, topic, record);
+  });
+}
+
 void take_layouts(pointer self, const ordered_pointer& topic, const layout_reports& reports) {
   using step = layout_decision::step;
   if (!leads_topic(self, topic)) return end_layout_round(self, topic);
@@ -97,7 +109,7 @@ void take_layouts(pointer self, const ordered_pointer& topic, const layout_repor
       decision.next != step::wait && std::exchange(topic->is_suspended, suspends) != suspends)
     self->ports.revoke_reads(topic->name);
   if (decision.next == step::adopt) return begin_adoption(self, topic, decision.layout);
-  if (decision.next != step::agree) return end_layout_round(self, topic, decision.problem);
+  if (decision.next != step::agree) return prune_and_end_round(self, topic, decision.problem);
   auto record = topic->record;
   agree_on_layout(record, std::move(decision.holders));
   store_layout(self, topic, record);

@@ -1,14 +1,23 @@
 #include "actors/broker/layouts/layout_round.hpp"
 
+#include <algorithm>
+
+#include "actors/rules/retired_brokers.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {
 
 namespace {
 
-bool is_listed_in(std::string list, const broker_name& broker) {
-  std::erase(list, ' ');
-  return ("," + list + ",").find("," + broker.value + ",") != std::string::npos;
+/// A new group may still find messages at a drained broker. `report`: null if it is absent.
+void add_drained_holder(std::set<std::string>& holders, const layout_record& record,
+                        const broker_name& drained, const layout_report* report) {
+  const auto waits_for_it = [&](const auto& one) { return one.holders.contains(drained.value); };
+  // Earlier barriers would be dropped if this one had no holder.
+  if (std::ranges::any_of(record.barriers, waits_for_it))
+    holders.insert(record.broker);
+  else if (report != nullptr ? report->has_backlog : record.barriers.size() == 1)
+    holders.insert(drained.value);
 }
 
 } // namespace
@@ -27,7 +36,7 @@ layout_decision decide_layout(const layout_record& record, const layout_share& o
     if (report || (merged.contains(broker) && merged.at(broker).is_retired)) continue;
     const auto code = code_of(report.error());
     if (code != errc::topic_not_exist
-        && (code != errc::broker_not_exist || !is_listed_in(retired, broker)))
+        && (code != errc::broker_not_exist || !is_retired_by(retired, broker)))
       return {.next = step::wait,
               .problem =
                 "waits for broker " + broker.value + " (" + sentence(report.error())
@@ -35,14 +44,19 @@ layout_decision decide_layout(const layout_record& record, const layout_share& o
     if (merged.contains(broker)) set_share(merged, broker, 0, true);
   }
   set_share(merged, {record.broker}, own.queues, own.is_retired);
-  if (!has_adopted(record, merged)) return {step::adopt, merged};
+  if (!has_adopted(record, merged)) {
+    if (record.is_agreed && barrier_load_of(record) == barrier_load::exhausted)
+      return {.next = step::wait, .problem = too_many_barriers};
+    return {step::adopt, merged};
+  }
   if (record.is_agreed) return {};
   layout_decision result{step::agree};
   for (const auto& [broker, share] : merged) {
     const auto report = reports.find(broker);
     if (share.is_retired) {
-      // Earlier barriers may wait for it, and would be dropped if this one had no holder.
-      if (report != reports.end() && report->second) result.holders.insert(record.broker);
+      const auto* found = report != reports.end() && report->second ? &*report->second : nullptr;
+      if (found != nullptr || !is_retired_by(retired, broker))
+        add_drained_holder(result.holders, record, broker, found);
       continue;
     }
     if (report == reports.end() || report->second->layout != merged)

@@ -50,4 +50,9 @@ ordered_pointer find_ordered(pointer self, const topic_name& topic);
 /// Compares the layout with the other brokers soon, if this is the master.
 void want_round(pointer self, const ordered_pointer& topic);
 
+/// Whether no broker has messages from before the second barrier. That one then stays as the first,
+/// and gives the same response to brokers that ask for earlier ones. Pre: there are three.
+void check_first_barrier_needless(pointer self, const ordered_pointer& topic,
+                                  const std::function<void(bool)>& then);
+
 } // namespace cafmq::layouts

@@ -6,7 +6,6 @@
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
-#include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -45,7 +44,6 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
         && !(is_left_behind && overtaken.excuses(seen.of, allowance::forced_site)))
       unfinished[group_of.back()].insert(static_cast<std::int32_t>(number));
   }
-  const retention_rules retention{seen.of, seen.run};
   std::int64_t checked = 0;
   std::set<std::pair<std::int32_t, std::int32_t>> given; // consumer and message
   for (const auto& one : seen.events) {
@@ -65,10 +63,6 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
     const bool has_batches =
       !uses_grpc(consumer) && std::get<member_role>(consumer.does).pops.count() == 0;
     const auto blocker = std::ranges::find_if(open, [&](std::int32_t earlier) {
-      // The wait for another queue ends when the waiting messages expire (docs/limits.md).
-      if (const auto& it = seen.message(earlier);
-          it.queue != one.queue && retention.expiry(group.topic, it.sent_at, one.at))
-        return false;
       return !has_batches || one.what == happening::consumed
              || !given.contains({one.process, earlier});
     });
