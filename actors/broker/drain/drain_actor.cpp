@@ -86,10 +86,10 @@ void begin_round(pointer self) {
   const auto phase = self->state.status.phase;
   find_target(self, [=] {
     prepare_target(self, [=] {
-      // The target drops a tombstone after a day, so an older value must be there before.
-      if (phase == drain_phase::preparing) return copy_keys(self, [=] { withdraw(self); });
+      if (phase == drain_phase::preparing)
+        return copy_keys(self, key_copy_kind::interim, [=] { withdraw(self); });
       if (phase == drain_phase::withdrawing)
-        return copy_keys(self, [=] { close_after_grace(self); });
+        return copy_keys(self, key_copy_kind::interim, [=] { close_after_grace(self); });
       work_off_backlog(self, [=] {
         const auto refusal = std::exchange(self->state.refusal, {});
         end_round(self, refusal.empty() ? self->state.unknown_readers : refusal);

@@ -168,6 +168,7 @@ pull_messages pull_of(const local_queue& queue, queue_offset from) {
 void work_off_backlog(pointer self, const step& then) {
   const auto& host = self->state.host;
   ask(self, host, get_broker_status{}, [=](const broker_status& before) {
+    const auto kind = before.store.hides_messages ? key_copy_kind::interim : key_copy_kind::last;
     ask(self, host, get_topic_configs{}, [=](const topic_configs& all) {
       const auto broadcasts = std::make_shared<shared_descriptions::element_type>();
       const step count = [=] {
@@ -180,7 +181,7 @@ void work_off_backlog(pointer self, const step& then) {
         in_turn(
           queues_to_move(all, groups),
           [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          [=] { copy_keys(self, describe); });
+          [=] { copy_keys(self, kind, describe); });
       });
     });
   });

@@ -103,16 +103,35 @@ void copy_topic_keys(pointer self, const topic_name& topic, const step& then) {
   });
 }
 
+/// The target inherits what this broker waits for, because a drain into it goes on there.
+void mark_pending_keys(pointer self, const topic_config& own, key_copy_kind kind,
+                       const step& then) {
+  const auto target = self->state.target;
+  ask(self, target, get_topic_configs{own.topic}, [=](const topic_configs& there) {
+    auto config = there.topics.front();
+    const std::string prefix{pending_keys_prefix};
+    for (const auto& one : own.attributes)
+      if (one.first.starts_with(prefix) && one.second == "true") config.attributes.insert(one);
+    config.attributes.erase(prefix + self->state.target_name);
+    config.attributes[prefix + self->state.config.broker_name] =
+      kind == key_copy_kind::last ? "false" : "true";
+    if (config == there.topics.front()) return then();
+    ask(self, target, update_topic{config}, [=](const topic_changed&) { then(); });
+  });
+}
+
 } // namespace
 
-void copy_keys(pointer self, const step& then) {
-  ask(self, self->state.host, get_topic_configs{}, [=](const topic_configs& all) {
-    std::vector<topic_name> compacted;
-    for (const auto& one : all.topics)
-      if (is_compacted(one)) compacted.push_back(one.topic);
-    in_turn(
-      std::move(compacted),
-      [=](const topic_name& topic, const step& next) { copy_topic_keys(self, topic, next); }, then);
+void copy_keys(pointer self, key_copy_kind kind, const step& then) {
+  const auto copy = [=](const topic_config& topic, const step& next) {
+    if (kind == key_copy_kind::last)
+      copy_topic_keys(self, topic.topic, [=] { mark_pending_keys(self, topic, kind, next); });
+    else
+      mark_pending_keys(self, topic, kind, [=] { copy_topic_keys(self, topic.topic, next); });
+  };
+  ask(self, self->state.host, get_topic_configs{}, [=](topic_configs& all) {
+    std::erase_if(all.topics, [](const topic_config& one) { return !is_compacted(one); });
+    in_turn(std::move(all.topics), copy, then);
   });
 }
 

@@ -132,8 +132,12 @@ void start_offline_groups(pointer self, const topic_configs& own, const topic_co
 pull_messages pull_of(const local_queue& queue, queue_offset from);
 /// With a broker's name: the attribute of the target's topic that says how far its keys are copied.
 inline constexpr const char* copied_keys_prefix = "cafmq.keysFrom.";
+enum class key_copy_kind : std::uint8_t {
+  interim, ///< more may follow, so the target keeps its tombstones
+  last,
+};
 /// Gives the target the newest message of each key of the compacted topics.
-void copy_keys(pointer self, const step& then);
+void copy_keys(pointer self, key_copy_kind kind, const step& then);
 /// Moves retries, dead letters and keys, and counts what is left.
 void work_off_backlog(pointer self, const step& then);
 

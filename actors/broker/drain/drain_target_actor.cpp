@@ -92,6 +92,15 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
   });
 }
 
+topic_config topic_for_target(topic_config topic, const std::string& source) {
+  std::erase_if(topic.attributes, [](const auto& one) {
+    return one.first.starts_with(copied_keys_prefix)
+           || (one.first.starts_with(pending_keys_prefix) && one.second != "true");
+  });
+  if (is_compacted(topic)) topic.attributes[std::string{pending_keys_prefix} + source] = "true";
+  return topic;
+}
+
 void copy_topics(pointer self, const topic_configs& own, const topic_configs& theirs,
                  const step& then) {
   if (auto fault = drain_source_fault(own.topics); !fault.empty())
@@ -103,8 +112,7 @@ void copy_topics(pointer self, const topic_configs& own, const topic_configs& th
       continue;
     const auto* there = topic_among(theirs.topics, topic.topic);
     if (there == nullptr)
-      std::erase_if(lacking.emplace_back(topic).attributes,
-                    [](const auto& one) { return one.first.starts_with(copied_keys_prefix); });
+      lacking.push_back(topic_for_target(topic, self->state.config.broker_name));
     else if (is_compacted(topic)
              && (!is_compacted(*there) || there->write_queues != topic.write_queues))
       return end_round(self, "the compacted topic " + topic.topic.value

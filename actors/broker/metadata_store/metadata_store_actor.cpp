@@ -103,8 +103,8 @@ caf::result<retention_facts> facts_for(pointer self, const get_consumer_position
   auto promise = self->make_response_promise<retention_facts>();
   const auto respond = [=]() mutable {
     const auto& tables = self->state.parts.tables;
-    promise.deliver(retention_facts{tables.progress(), tables.retentions(), tables.expiry(),
-                                    tables.compacted_topics(), tables.log_id(),
+    promise.deliver(retention_facts{tables.progress_for_retention(), tables.retentions(),
+                                    tables.expiry(), tables.compacted_topics(), tables.log_id(),
                                     self->state.parts.history.is_leading()});
   };
   append_due(self, respond);

@@ -9,6 +9,8 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
+#include "actors/rules/retired_brokers.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "messages/topic_retention.hpp"
@@ -306,6 +308,24 @@ std::set<topic_name> metadata_tables::compacted_topics() const {
   for (const auto& [name, topic] : topics())
     if (is_compacted(topic)) result.insert(name);
   return result;
+}
+
+std::vector<group_progress> metadata_tables::progress_for_retention() const {
+  const auto setting = [this](const char* key) {
+    return settings_.values.contains(key) ? settings_.values.at(key) : std::string{};
+  };
+  const bool is_drained = !setting("broker.drainTo").empty();
+  const auto is_pending = [retired = setting("broker.retiredBrokers")](const auto& attribute) {
+    return attribute.first.starts_with(pending_keys_prefix) && attribute.second == "true"
+           && !is_retired_by(retired, {attribute.first.substr(pending_keys_prefix.size())});
+  };
+  group_progress copies{{std::string{key_copy_group}}, {}};
+  for (const auto& [name, topic] : topics())
+    if (is_compacted(topic) && (is_drained || std::ranges::any_of(topic.attributes, is_pending)))
+      copies.offsets.push_back({{name, {0}}, {0}});
+  auto all = progress();
+  if (!copies.offsets.empty()) all.push_back(std::move(copies));
+  return all;
 }
 
 } // namespace cafmq

@@ -99,6 +99,9 @@ public:
   group_progress progress_of(const group_name& group) const;
   /// Of all groups, sorted by name.
   std::vector<group_progress> progress() const;
+  /// `progress`, and `key_copy_group` at the start of each compacted topic whose keys a drain has
+  /// yet to copy, from this broker or to it.
+  std::vector<group_progress> progress_for_retention() const;
   /// All that have settings or progress, sorted.
   std::vector<group_name> known_groups() const;
 

@@ -10,6 +10,7 @@
 #include "config/planted_bug.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
+#include "messages/codec/key_copies.hpp"
 #include "messages/codec/timer_mark.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
@@ -94,6 +95,14 @@ bool consumer_positions::is_unread(const local_queue& queue, queue_offset offset
   return std::ranges::any_of(groups_, [&](const group_progress& group) {
     const auto found = std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);
     return found != group.offsets.end() && found->queue == queue && found->offset <= offset;
+  });
+}
+
+bool consumer_positions::awaits_key_copies(const topic_name& topic) const {
+  return std::ranges::any_of(groups_, [&](const group_progress& group) {
+    return group.group.value == key_copy_group
+           && std::ranges::count(group.offsets, local_queue{topic, {0}}, &queue_position::queue)
+                > 0;
   });
 }
 

@@ -39,6 +39,8 @@ public:
   }
   /// Whether a group that consumes the queue has not passed this offset.
   bool is_unread(const local_queue& queue, queue_offset offset) const;
+  /// Whether a drain has yet to copy its keys, which needs the tombstones on both sides.
+  bool awaits_key_copies(const topic_name& topic) const;
 
   const log_expiry& master_expiry() const { return expiry_; }
   /// With the retentions that the master applied then.

@@ -125,6 +125,7 @@ caf::expected<bool> sealing_job::scan(compaction_plans& plans, bool drops_tombst
 
 bool sealing_job::has_tombstone_expired(const local_queue& queue,
                                         const record_view& tombstone) const {
+  if (order_.consumers.awaits_key_copies(queue.topic)) return false;
   auto kept = std::max(order_.consumers.retention(queue.topic, config_), tombstone_retention_min);
   if (order_.consumers.is_unread(queue, tombstone.offset)) kept += tombstone_patience;
   return order_.clock.age(tombstone.store_timestamp, order_.now) >= kept.count();
