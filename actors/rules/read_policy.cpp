@@ -52,6 +52,9 @@ void add_layout(read_policy& policy, const read_facts& facts, const pull_message
   policy.keeps_order =
     !is_for_consumer(pull) || (facts.group != nullptr && facts.group->observed.is_ordered);
   if (!policy.keeps_order) return;
+  // A slave can have a message before it has applied the barrier that precedes it.
+  policy.replicas = read_policy::replica_choice{};
+  policy.is_held |= facts.is_following;
   for (const auto& one : facts.layout->barriers)
     policy.barriers.push_back({one.offset_in(pull.queue), one.version});
 }

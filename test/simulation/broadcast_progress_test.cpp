@@ -51,7 +51,7 @@ TEST_CASE_FIXTURE(broadcast_stage,
     restart();
     join("fast", true);
     CHECK(unread_after_pull("fast", 3) == 3);
-    CHECK(must<group_description>(describe_group{caches, true}).queues.at(0).owner.value == "slow");
+    CHECK(must<group_description>(describe_group{caches, true}).queues.at(0).owner.value.empty());
     join("slow", true);
   }
   CHECK(unread_after_pull("slow", 9) == 3);

@@ -50,4 +50,50 @@ TEST_CASE_FIXTURE(compacted_stage, "compacted topics: a key outlives the retenti
   CHECK(std::string{check_record(found.records.span()).record.body} == "new");
 }
 
+TEST_CASE_FIXTURE(compacted_stage,
+                  "compacted topics: a drain that is blocked for days revives no key") {
+  const auto pass_days = [&](const std::string& name) {
+    for (int step = 0; step < 4; ++step) {
+      system.pass_under_way(48h);
+      system.advance(25s);
+      must<retention_done>(run_retention{true}, name);
+    }
+  };
+  const auto delete_key = [&](const std::string& name) {
+    must<send_receipt>(message("deleted", "KEYS\1k\2CAFMQ_TOMBSTONE\1true\2", "state"), name);
+    for (int i = 0; i < config.store.mapped_file_size_commit_log / 900; ++i)
+      must<send_receipt>(
+        message(std::to_string(i) + std::string(900, 'x'), "KEYS\1other\2", "state"), name);
+    pass_days(name);
+  };
+  const auto value_at_target = [&] {
+    const auto found =
+      system.await<found_messages>(broker("b"), query_messages{{"state"}, "k", 1}, 10s);
+    return std::string{found && found->count > 0 ? check_record(found->records.span()).record.body
+                                                 : ""};
+  };
+  change({"drainTo=b"});
+  system.advance(1s);
+  REQUIRE(accepts(message("value", "KEYS\1k\2", "state")));
+  SUBCASE("that was deleted at the target") {
+    kill("a");
+    system.advance(1s);
+    REQUIRE(value_at_target() == "");
+    delete_key("b");
+    REQUIRE_FALSE(start("a"));
+  }
+  SUBCASE("that was deleted at the source") {
+    system.advance(1s);
+    REQUIRE(value_at_target() == "value");
+    kill("b");
+    delete_key("a");
+    REQUIRE_FALSE(start("b"));
+  }
+  system.advance(2s);
+  await_settled();
+  CHECK(value_at_target() == "deleted");
+  delete_key("b");
+  CHECK(value_at_target() == ""); // tombstones expire again
+}
+
 } // namespace compacted_topics_test

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <random>
 
+#include "actors/rules/queue_layout.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_type.hpp"
 #include "support/producing_stage.hpp"
@@ -23,6 +24,7 @@ struct layout_stage : producing_stage {
   int rounds = 0;
   std::map<std::string, int> last_round; ///< that was consumed, by message group
   std::size_t consumed = 0;
+  std::string retention;
   std::string blocked; ///< a message group whose messages are not acknowledged
 
   explicit layout_stage(client_protocol protocol = client_protocol::native)
@@ -45,6 +47,7 @@ struct layout_stage : producing_stage {
     orders.topic = {"orders"};
     orders.write_queues = count;
     orders.attributes[message_type_attribute] = "FIFO";
+    if (!retention.empty()) orders.attributes["reserve.time"] = retention;
     must<topic_changed>(name, update_topic{orders});
   }
   void join(const std::string& name) {
@@ -256,6 +259,78 @@ TEST_CASE("O8: a blocked message group blocks no other across changes and restar
     s.system.advance(60s);
     s.consume_all();
   }
+}
+
+TEST_CASE_FIXTURE(layout_stage, "O8: a new group waits for a drained broker that has failed") {
+  join("b");
+  CHECK(store_round() == groups);
+  change("b", {{"drainTo=a"}});
+  system.advance(2s);
+  CHECK(store_round() == groups);
+  consume_all();
+  system.advance(5s);
+  REQUIRE(must<drain_status>("b", get_drain_status{}).is_settled);
+  kill("b");
+  system.advance(15s);
+  const auto pop = [&] {
+    pop_messages wanted{{"late"}, {"test"}, {"orders"}};
+    wanted.from = consume_from::first_offset;
+    wanted.order = pop_order::one_by_one;
+    system.advance(1s);
+    return must<popped_messages>("a", wanted).count;
+  };
+  CHECK(pop() == groups / 2);
+  CHECK(pop() == 0);
+  change("a", {{"retiredBrokers=b"}});
+  CHECK(pop() == groups / 2);
+}
+
+TEST_CASE_FIXTURE(layout_stage, "O8: a barrier outlasts the first message that waits at it") {
+  join("b");
+  CHECK(store_round() == groups);
+  change("b", {{"brokerPermission=4"}});
+  system.advance(2s);
+  CHECK(store_round() == groups);
+  retention = "20s";
+  set_queues("a", 1);
+  system.advance(45s);
+  REQUIRE(must<queue_bounds>("a", get_queue_bounds{{"orders"}, {0}}).min.value == groups * 3 / 2);
+  CHECK(store_round() == groups);
+  pop_at("a"); // it must not overtake the first round at b
+  consume_all(groups * 3 / 2);
+}
+
+TEST_CASE_FIXTURE(layout_stage, "O8: a change is refused until an old barrier is needless") {
+  CHECK(store_round() == groups);
+  for (int i = 0; i < 64; ++i) {
+    set_queues("a", 2 + i % 2);
+    system.advance(200ms);
+  }
+  const auto stored = [&] {
+    return must<topic_configs>("a", get_topic_configs{{"orders"}}).topics.at(0);
+  };
+  const auto may_change = [&] {
+    auto wanted = stored();
+    wanted.write_queues = 4;
+    return static_cast<bool>(
+      system.await<topic_changed>(broker("a"), update_topic{wanted}, patience));
+  };
+  CHECK_FALSE(may_change());
+  for (const auto* setting : {"brokerPermission=4", "brokerPermission=6"}) {
+    change("a", {{setting}});
+    system.advance(2s);
+  }
+  CHECK(layout_record_of(stored(), "a").barriers.size() == 66);
+  blocked = "customer 0";
+  consume_all(1);
+  retention = "1s";
+  set_queues("a", 3);
+  system.advance(65s);
+  CHECK_FALSE(may_change()); // the popped message does not expire
+  blocked.clear();
+  consume_all();
+  system.advance(10s);
+  CHECK(may_change());
 }
 
 } // namespace cafmq::test::queue_layouts_test

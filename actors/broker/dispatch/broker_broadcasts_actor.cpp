@@ -60,13 +60,11 @@ group_queue slowest_broadcaster(const state& broker, const group_summary& group,
   group_queue result{queue, {}, bounds.max, bounds.max, bounds.min};
   for (const auto& client : readers) {
     const auto* member = find_broadcaster(broker, group.group, client);
-    const auto from = member == nullptr
-                        ? bounds.min
-                        : member->position.needed_from(
-                          queue, bounds, std::ranges::binary_search(group.clients, client));
-    if (from >= result.committed) continue;
-    result.committed = from;
-    result.owner = client;
+    const bool is_running = std::ranges::binary_search(group.clients, client);
+    const auto from =
+      member == nullptr ? bounds.min : member->position.needed_from(queue, bounds, is_running);
+    result.committed = std::min(result.committed, from);
+    if (is_running && from < bounds.max) result.owner = client;
   }
   return result;
 }

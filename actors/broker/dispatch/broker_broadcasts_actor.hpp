@@ -13,7 +13,8 @@ bool take_broadcast_report(pointer self, const commit_offsets& report);
 void forget_broadcast_positions(const state& broker, const topic_name& topic);
 
 /// For a `describe_group` that is `fresh`. The queues of a broadcasting group have the position of
-/// their slowest member, which is their owner. The members are asked for the next request.
+/// their slowest member, and an owner while a running one is behind. The members are asked for the
+/// next request.
 caf::result<group_description> describe_with_broadcasts(pointer self,
                                                         const lag_monitor_handle& monitor,
                                                         const describe_group& request);
