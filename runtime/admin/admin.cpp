@@ -186,6 +186,11 @@ result<done> admin::send_again(const send_batch& message, const broker_name& bro
 result<std::map<broker_name, topic_config>> admin::topic_settings(const topic_name& topic) {
   return result_of([&] { return administration::topic_settings(*cluster_, topic); });
 }
+result<std::vector<topic_config>> admin::topics_of(const broker_info& broker,
+                                                   const topic_name& topic) {
+  return result_of(
+    [&] { return cluster_->ask_broker<topic_configs>(broker, get_topic_configs{topic}).topics; });
+}
 
 result<changed_topic> admin::create_topic(const topic_config& topic, const broker_choice& where) {
   return result_of([&] { return administration::create_topic(*cluster_, topic, where); });

@@ -145,6 +145,9 @@ public:
   result<topic_description> describe_topic(const topic_name& topic);
   /// Its settings on the masters that have it and respond.
   result<std::map<broker_name, topic_config>> topic_settings(const topic_name& topic);
+  /// The settings of all topics of a broker, or only of `topic`.
+  result<std::vector<topic_config>> topics_of(const broker_info& broker,
+                                              const topic_name& topic = {});
 
   /// Groups of consumers and of producers. Members are asked to commit first, so the lag is that of
   /// this moment; when not `fresh` it is up to 5 s old, and nobody is asked. A broker that does not

@@ -1,10 +1,9 @@
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <memory>
 
 #include "runtime/admin/reports/drain_report.hpp"
-#include "runtime/admin/tier_settings.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/conflict_warnings.hpp"
 #include "runtime/cli/loss_prompt.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/format/json_line.hpp"
@@ -85,17 +84,6 @@ exit_code watch_drain(const drain_options& options, admin& cluster, stop_signal&
   }
 }
 
-void warn_of_tier(admin& cluster, const std::string& name) {
-  for (const auto& broker : value_or_fail(cluster.brokers())) {
-    if (broker.name.value != name || broker.id != 0) continue;
-    if (const auto shown = cluster.settings(broker); shown && !tier_in(*shown).empty())
-      std::fprintf(stderr,
-                   "cafmq: the tier of %s is not moved. Once the broker is stopped, its objects "
-                   "can neither be replayed nor expire; cafmq store rebuild serves them again.\n",
-                   name.c_str());
-  }
-}
-
 exit_code drain_broker(const drain_options& options) {
   stop_signal stop;
   auto cluster = open_admin(options);
@@ -107,7 +95,7 @@ exit_code drain_broker(const drain_options& options) {
     return exit_code::ok;
   }
   value_or_fail(cluster.drain({options.broker}, {options.target}));
-  warn_of_tier(cluster, options.broker);
+  warn_of_conflicts(cluster, {.broker = options.broker});
   return watch_drain(options, cluster, stop);
 }
 
