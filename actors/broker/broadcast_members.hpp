@@ -43,7 +43,7 @@ cut_changes changes_after_join(const broadcast_members& known, const save_broadc
 struct broadcast_position {
   std::map<local_queue, queue_offset> pulled{};
   std::map<local_queue, queue_offset> consumed{};
-  bool has_only_pulls = false; ///< a remoting client, or one of an earlier release
+  bool has_only_pulls = false; ///< its client does not report what it has consumed
 
   /// The first offset that it may still need. An offline member has lost what it had only pulled.
   queue_offset needed_from(const local_queue& queue, const queue_bounds& bounds,

@@ -12,7 +12,7 @@ namespace cafmq {
 namespace {
 
 bool is_drained_broker(const feature_use& x) {
-  return x.topic.topic.value.empty() && x.loses_queues;
+  return x.topic.topic.value.empty() && x.changes_queues;
 }
 
 constexpr std::array conflict_rows{
@@ -44,11 +44,6 @@ constexpr std::array conflict_rows{
                      return x.is_broadcast && x.changes_queues
                             && type_of(x.topic) == message_type::fifo;
                    }},
-  feature_conflict{"Broadcasting over remoting with a drain or fewer queues",
-                   "The broker waits only until a member has fetched a queue. The member drops "
-                   "what is still in its buffer when the queue leaves the route",
-                   "Let slow members finish before you lower the read queues or stop the broker",
-                   [](const feature_use& x) { return x.is_broadcast && x.loses_queues; }},
   feature_conflict{"Light queues with a drain", "The drain does not wait for their consumers",
                    "Let them catch up before you stop the broker",
                    [](const feature_use& x) {

@@ -22,7 +22,6 @@ struct feature_use {
   std::size_t broker_names = 1; ///< that have the topic
   bool is_broadcast = false;    ///< by running consumers
   bool changes_queues = false;  ///< by a drain, or by the present command
-  bool loses_queues = false;    ///< likewise
 };
 
 struct feature_conflict {

@@ -1,6 +1,7 @@
 #include "messages/codec/lenient_json.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace cafmq {
 
@@ -54,6 +55,32 @@ std::string quote_json_keys(std::string_view text) {
     text.remove_prefix(length);
   }
   return out;
+}
+
+std::string strict_java_json(std::string_view text) {
+  auto strict = quote_json_keys(text);
+  std::vector<bool> is_list; // of the open objects
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < strict.size(); ++i) {
+    auto& letter = strict[i];
+    if (letter == '\\') {
+      ++i;
+    } else if (letter == '"') {
+      is_in_string = !is_in_string;
+    } else if (is_in_string) {
+      continue;
+    } else if (letter == '{') {
+      const auto next = strict.find_first_not_of(" \t\r\n", i + 1);
+      is_list.push_back(next != std::string::npos && strict[next] == '{');
+      if (is_list.back()) letter = '[';
+    } else if (letter == ':' && !is_list.empty() && is_list.back()) {
+      letter = ',';
+    } else if (letter == '}' && !is_list.empty()) {
+      if (is_list.back()) letter = ']';
+      is_list.pop_back();
+    }
+  }
+  return strict;
 }
 
 } // namespace cafmq

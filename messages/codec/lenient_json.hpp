@@ -10,4 +10,7 @@ namespace cafmq {
 /// unchanged, and a text that is no JSON becomes none by this.
 std::string quote_json_keys(std::string_view text);
 
+/// The same, and a map whose keys are objects becomes a list of keys and values in turn.
+std::string strict_java_json(std::string_view text);
+
 } // namespace cafmq

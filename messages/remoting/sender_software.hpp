@@ -19,4 +19,8 @@ std::string_view language_of(const command& frame);
 /// "5.5.1" for the number of a release in RocketMQ's MQVersion; empty for an unknown number.
 std::string release_name(std::int32_t number);
 
+/// In `get_running_info`: CafMQ's client commits the positions of its broadcasting consumer
+/// instead.
+inline constexpr const char* wants_positions_field = "cafmqWantsPositions";
+
 } // namespace cafmq::remoting

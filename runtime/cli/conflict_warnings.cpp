@@ -55,16 +55,14 @@ std::vector<conflict_findings::finding> find_conflicts(admin& cluster,
   for (const auto& master : masters) {
     if (!scope.broker.empty() && scope.broker != master.name.value) continue;
     const bool is_draining = !drain_target_in(master.settings).empty();
-    feature_use use{.settings = master.settings, .loses_queues = is_draining};
+    feature_use use{.settings = master.settings, .changes_queues = is_draining};
     if (scope.topic.value.empty()) found.add(use, master.name);
     for (const auto& topic : master.topics) {
       use.topic = topic;
       scope.change.apply_to(use.topic);
       use.broker_names = broker_names[topic.topic];
-      use.loses_queues = is_draining || use.topic.read_queues < topic.read_queues;
       use.changes_queues = is_draining || use.topic.write_queues != topic.write_queues;
-      if (!broadcast && (use.loses_queues || use.changes_queues))
-        broadcast = broadcast_topics_of(cluster);
+      if (!broadcast && use.changes_queues) broadcast = broadcast_topics_of(cluster);
       use.is_broadcast = broadcast && broadcast->contains(topic.topic);
       found.add(use, master.name);
     }

@@ -61,29 +61,7 @@ void throw_refusal(const std::string& address, const std::string& action,
 
 nlohmann::json read_java_json(std::string_view text) {
   if (text.empty()) return {};
-  auto strict = quote_json_keys(text);
-  std::vector<bool> is_list; // of the open objects
-  bool is_in_string = false;
-  for (std::size_t i = 0; i < strict.size(); ++i) {
-    auto& letter = strict[i];
-    if (letter == '\\') {
-      ++i;
-    } else if (letter == '"') {
-      is_in_string = !is_in_string;
-    } else if (is_in_string) {
-      continue;
-    } else if (letter == '{') {
-      const auto next = strict.find_first_not_of(" \t\r\n", i + 1);
-      is_list.push_back(next != std::string::npos && strict[next] == '{');
-      if (is_list.back()) letter = '[';
-    } else if (letter == ':' && !is_list.empty() && is_list.back()) {
-      letter = ',';
-    } else if (letter == '}' && !is_list.empty()) {
-      if (is_list.back()) letter = ']';
-      is_list.pop_back();
-    }
-  }
-  return parse_shallow_json(strict);
+  return parse_shallow_json(strict_java_json(text));
 }
 
 const nlohmann::json& member(const nlohmann::json& object, const std::string& name) {

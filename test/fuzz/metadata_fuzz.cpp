@@ -17,6 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (check_text(with_text_checksum(text)).text != text) std::abort();
   auto quoted = quote_json_keys(text);
   if (quote_json_keys(quoted) != quoted) std::abort();
+  if (strict_java_json(text).size() != quoted.size()) std::abort();
   if (auto topics = read_topics_json(text)) {
     auto back = read_topics_json(write_topics_json(*topics));
     if (!back || back->topics != topics->topics || back->version != topics->version) std::abort();

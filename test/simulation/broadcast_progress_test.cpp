@@ -1,5 +1,4 @@
 // A drain waits for each member of a broadcasting group.
-#include "messages/choosing_members.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::broadcast_progress_test {
@@ -16,19 +15,23 @@ struct broadcast_stage : live_testing::live_stage {
     change({"drainTo=b"});
     await_settled();
   }
-  void join(const char* client, bool is_remoting) {
+  void join(const char* client) {
     join_consumer_group member;
     member.group = caches;
     member.client = {client};
     member.model = message_model::broadcasting;
     member.subscriptions = {{queue.topic}};
-    if (is_remoting) member.sharing.strategy = choosing_strategy;
     REQUIRE(system.ask_from<group_joined>(system.spawn_probe(), broker("a"), member));
   }
   std::int64_t unread() {
     system.advance(3s);
     const auto found = await_settled().unread;
     return found.empty() ? 0 : found.front().messages;
+  }
+  std::int64_t unread_after_report(const char* client, std::int64_t offset) {
+    unread(); // until it is asked
+    must<offsets_committed>(commit_offsets{caches, {client}, {{queue, {offset}}}});
+    return unread();
   }
   std::int64_t unread_after_pull(const char* client, std::int64_t from) {
     pull_messages request;
@@ -43,24 +46,24 @@ struct broadcast_stage : live_testing::live_stage {
 
 TEST_CASE_FIXTURE(broadcast_stage,
                   "drain: it waits for the slowest member of a broadcasting group") {
-  join("fast", true);
-  join("slow", true);
-  CHECK(unread_after_pull("fast", 3) == 3);
+  join("fast");
+  join("slow");
+  CHECK(unread_after_report("fast", 3) == 3);
   SUBCASE("which runs") {}
   SUBCASE("which is offline since before a crash") {
     restart();
-    join("fast", true);
-    CHECK(unread_after_pull("fast", 3) == 3);
+    join("fast");
+    CHECK(unread_after_report("fast", 3) == 3);
     CHECK(must<group_description>(describe_group{caches, true}).queues.at(0).owner.value.empty());
-    join("slow", true);
+    join("slow");
   }
-  CHECK(unread_after_pull("slow", 9) == 3);
-  CHECK(unread_after_pull("slow", 1) == 2);
-  CHECK(unread_after_pull("slow", 3) == 0);
+  CHECK(unread_after_report("slow", 9) == 3);
+  CHECK(unread_after_report("slow", 1) == 2);
+  CHECK(unread_after_report("slow", 3) == 0);
 }
 
-TEST_CASE_FIXTURE(broadcast_stage, "drain: a native broadcasting member reports what it consumed") {
-  join("one", false);
+TEST_CASE_FIXTURE(broadcast_stage, "drain: a broadcasting member reports what it consumed") {
+  join("one");
   CHECK(unread_after_pull("one", 3) == 3);
   SUBCASE("which is no offset of its group") {
     must<offsets_committed>(commit_offsets{caches, {"one"}, {{queue, {2}}}});
@@ -70,18 +73,19 @@ TEST_CASE_FIXTURE(broadcast_stage, "drain: a native broadcasting member reports 
   }
   SUBCASE("or nothing, if it is of an earlier release") {
     must<offsets_committed>(commit_offsets{caches, {"one"}, {}});
-    CHECK(unread() == 0);
+    CHECK(unread() == 3);
+    CHECK(unread_after_pull("one", 3) == 0);
   }
 }
 
 TEST_CASE_FIXTURE(broadcast_stage,
                   "drain: a deleted broadcasting group loses its offline members") {
-  join("gone", true);
+  join("gone");
   CHECK(unread() == 3);
   restart();
   must<group_deleted>(delete_group{caches});
-  join("new", true);
-  CHECK(unread_after_pull("new", 3) == 0);
+  join("new");
+  CHECK(unread_after_report("new", 3) == 0);
 }
 
 } // namespace cafmq::broadcast_progress_test

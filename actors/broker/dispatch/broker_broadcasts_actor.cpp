@@ -7,7 +7,6 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/choosing_members.hpp"
 
 namespace cafmq::front_door {
 
@@ -78,9 +77,11 @@ void respond_with_broadcasts(pointer self, const std::shared_ptr<group_descripti
   for (const auto& [client, topics] : members.topics) {
     for (const auto& topic : topics)
       if (open_topic(broker, topic) != nullptr) readers[topic].insert(client);
-    if (const auto* member = find_broadcaster(broker, name, client); member && member->is_native)
-      if (const auto to = caf::actor_cast<group_member_handle>(member->process))
-        self->send(to, commit_wanted{name, {broker.config.broker_name}});
+    auto* member = find_broadcaster(broker, name, client);
+    if (member == nullptr) continue;
+    member->was_asked = true;
+    if (const auto to = caf::actor_cast<group_member_handle>(member->process))
+      self->send(to, commit_wanted{name, {broker.config.broker_name}});
   }
   if (readers.empty()) return static_cast<void>(promise.deliver(*group));
   group->summary.model = message_model::broadcasting;
@@ -116,9 +117,7 @@ void note_broadcast_join(pointer self, const join_consumer_group& joined,
     if (!is_retry_topic(one.topic)) topics.insert(one.topic);
   auto& member = entry->second.broadcasters[joined.client];
   if (sender && member.process == sender && member.topics == topics) return;
-  member.is_native = joined.sharing.strategy != choosing_strategy;
-  if (std::exchange(member.process, sender) != sender)
-    member.position = {.has_only_pulls = !member.is_native};
+  if (std::exchange(member.process, sender) != sender) member.position = {};
   member.topics = std::move(topics);
   member.is_joining = true;
   const auto save = [self, group = joined.group, client = joined.client](const group_summary& now) {
@@ -143,7 +142,7 @@ void note_broadcast_pull(const state& broker, const pull_messages& pull) {
 bool take_broadcast_report(pointer self, const commit_offsets& report) {
   const auto& broker = self->state;
   auto* member = find_broadcaster(broker, report.group, report.client);
-  if (member == nullptr || !member->is_native) return false;
+  if (member == nullptr || !member->was_asked) return false;
   auto& position = member->position;
   for (const auto& one : report.positions)
     if (member->topics.contains(one.queue.topic) && is_in_open_topic(broker, one)
@@ -151,7 +150,11 @@ bool take_broadcast_report(pointer self, const commit_offsets& report) {
         && one.queue.id.value < open_topic(broker, one.queue.topic)->read_queues)
       position.consumed[one.queue] =
         one.offset <= broker.context->stored_end(one.queue) ? one.offset : queue_offset{};
-  position.has_only_pulls = report.positions.empty() && !position.pulled.empty();
+  // Only later pulls count, because a frozen client reports nothing either.
+  if (!position.consumed.empty())
+    position.has_only_pulls = false;
+  else if (!position.pulled.empty() && !std::exchange(position.has_only_pulls, true))
+    position.pulled.clear();
   return true;
 }
 

@@ -27,7 +27,7 @@ struct group_desk {
     caf::actor_addr process{};
     std::set<topic_name> topics{};
     broadcast_position position{};
-    bool is_native = false;
+    bool was_asked = false; ///< for its positions
     bool is_joining = false;
   };
   /// A consumer or producer group of this broker. Its actors are made when they are first needed.

@@ -13,6 +13,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/remoting/sender_software.hpp"
 
 namespace cafmq::remote {
 
@@ -262,10 +263,20 @@ caf::result<relayed_reply> pass_on(remote_pointer self, const relay_call& relaye
                                 });
 }
 
+void pass_position_request(remote_pointer self, const command& question) {
+  const auto* broker = question.find(remoting::wants_positions_field);
+  const auto* group = question.find("consumerGroup");
+  if (broker == nullptr || group == nullptr) return;
+  const auto member = self->state.consumers.find(group_name{std::string{*group}});
+  if (member != self->state.consumers.end() && member->second.handle)
+    self->send(member->second.handle, commit_wanted{member->first, {std::string{*broker}}});
+}
+
 void serve(remote_pointer self, const command& question) {
   switch (static_cast<request_code>(question.code)) {
     case request_code::members_changed: return rebalance_all(self);
     case request_code::check_transaction_state: return pass_check(self, question);
+    case request_code::get_running_info: return pass_position_request(self, question);
     case request_code::push_reply: return pass_reply(self, question);
     default: break; // tools ask, which then say that nobody answers
   }

@@ -419,7 +419,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     [=](const group_moved& news) { take_move(self, news); },
     [](const queue_assignment&) {}, // the client chooses its queues itself
     [=](const member_replaced& news) { stand_by(self, news.group); },
-    [](const commit_wanted&) {}, // it commits every five seconds
+    [=](const commit_wanted& wanted) { report_broadcast_positions(self, wanted); },
     [=](const check_transactions& check) { pass_check(self, check); },
     [=](const take_reply& reply) { pass_reply(self, reply); },
     [=](const client_question& question) { return ask_client(self, question); },

@@ -337,6 +337,9 @@ caf::result<client_reply> ask_client(session_pointer self, const client_question
 /// The client has answered something.
 void take_client_reply(session_pointer self, const command& reply);
 void end_client_question(session_pointer self, std::int32_t opaque);
+/// Asks a broadcasting client how far it is, and tells the broker. Others commit every five
+/// seconds.
+void report_broadcast_positions(session_pointer self, const commit_wanted& wanted);
 
 /// The broker asks how transactions have ended.
 void pass_check(session_pointer self, const check_transactions& check);

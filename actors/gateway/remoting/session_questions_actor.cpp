@@ -2,14 +2,17 @@
 #include <array>
 #include <caf/actor_cast.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/lenient_json.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/remoting/bodies.hpp"
+#include "messages/remoting/json_values.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/sender_software.hpp"
 #include "messages/remoting/signature.hpp"
@@ -52,6 +55,30 @@ void show_own_member(session_pointer self, const client_id& client, const group_
         self, to, {response_code::system_error, "client " + client.value + " is not online here"});
     answer(self, to, {}, remoting::running_body(*member, {self->state.parts->facts.broker}));
   });
+}
+
+std::vector<queue_position> positions_in_running_info(std::string_view body,
+                                                      const broker_name& broker) {
+  std::vector<queue_position> result;
+  const auto info = remoting::parse(strict_java_json(body), "the running info");
+  if (!info) return result;
+  const auto& table = remoting::list_at(*info, "mqTable");
+  for (std::size_t i = 0; i + 1 < table.size(); i += 2) {
+    if (remoting::text_at(table[i], "brokerName") != broker.value) continue;
+    auto& one = result.emplace_back();
+    one.queue.topic.value = remoting::text_at(table[i], "topic");
+    one.queue.id.value = static_cast<std::int32_t>(remoting::number_at(table[i], "queueId"));
+    one.offset.value = std::max<std::int64_t>(remoting::number_at(table[i + 1], "commitOffset"), 0);
+  }
+  return result;
+}
+
+const broker_session_state::consumer* broadcaster_in(const broker_session_state& session,
+                                                     const group_name& group) {
+  const auto found = session.consumers.find(group);
+  return found != session.consumers.end() && found->second.model == message_model::broadcasting
+           ? &found->second
+           : nullptr;
 }
 
 /// Any user can claim a client id.
@@ -145,6 +172,27 @@ caf::result<client_reply> ask_client(session_pointer self, const client_question
   session.asked.emplace(opaque, promise);
   self->delayed_send(self, question_limit, end_question{opaque});
   return promise;
+}
+
+void report_broadcast_positions(session_pointer self, const commit_wanted& wanted) {
+  if (broadcaster_in(self->state, wanted.group) == nullptr) return;
+  const auto report = [=](const client_reply& reply) {
+    const auto* member = broadcaster_in(self->state, wanted.group);
+    if (member == nullptr) return;
+    commit_offsets positions{wanted.group, self->state.client,
+                             positions_in_running_info(reply.body, wanted.broker)};
+    self->state.broker.request(
+      member->user, std::move(positions), [](const offsets_committed&) {},
+      [](const caf::error&) {});
+  };
+  client_question question{static_cast<std::int32_t>(request_code::get_running_info),
+                           {{"consumerGroup", wanted.group.value},
+                            {"clientId", self->state.client.value},
+                            {"jstackEnable", "false"},
+                            {remoting::wants_positions_field, wanted.broker.value}},
+                           {}};
+  make_request(self, caf::actor_cast<other_session>(self), caf::infinite, std::move(question))
+    .then(report, [=](const caf::error&) { report({}); });
 }
 
 void take_client_reply(session_pointer self, const command& reply) {

@@ -38,7 +38,6 @@ TEST_CASE("feature_conflicts: only the combination is reported") {
   };
   const auto spread = [](feature_use& x) { x.broker_names = 2; };
   const auto change = [](feature_use& x) { x.changes_queues = true; };
-  const auto shrink = [](feature_use& x) { x.loses_queues = true; };
   const auto unindex = [](feature_use& x) {
     x.settings.lines = {"store.messageIndexEnable=false"};
   };
@@ -46,10 +45,9 @@ TEST_CASE("feature_conflicts: only the combination is reported") {
   check(topic_with(message_type_attribute, "LITE"), change, "topic t: A lite");
   check(topic_with(static_mapping_attribute, "{}"), spread, "topic t: A static");
   check(topic_with(message_type_attribute, "FIFO"), change, "topic t: Broadcasting with");
-  check(topic_with(message_type_attribute, "NORMAL"), shrink, "topic t: Broadcasting over");
   check(topic_with(message_type_attribute, "TRANSACTION"), unindex, "topic t: Transactions");
-  check({.settings = {{"store.enableLmq=true"}}}, shrink, "broker a: Light");
-  check({.settings = {{"store.tieredStoreFilePath=/tier"}}}, shrink, "broker a: Tiered");
+  check({.settings = {{"store.enableLmq=true"}}}, change, "broker a: Light");
+  check({.settings = {{"store.tieredStoreFilePath=/tier"}}}, change, "broker a: Tiered");
 }
 
 } // namespace cafmq::feature_conflicts_test

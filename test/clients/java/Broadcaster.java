@@ -1,0 +1,25 @@
+import java.util.concurrent.CompletableFuture;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
+import org.apache.rocketmq.remoting.protocol.heartbeat.MessageModel;
+
+/** A broadcasting consumer of the topic prices, which finishes no message until its input ends. */
+public class Broadcaster {
+  public static void main(String[] args) throws Exception {
+    CompletableFuture<Integer> released = new CompletableFuture<>();
+    DefaultMQPushConsumer consumer = new DefaultMQPushConsumer("caches");
+    consumer.setNamesrvAddr(args[0]);
+    consumer.setMessageModel(MessageModel.BROADCASTING);
+    consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+    consumer.subscribe("prices", "*");
+    consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
+      System.out.println("received");
+      released.join();
+      return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+    });
+    consumer.start();
+    released.complete(System.in.read());
+  }
+}
