@@ -90,10 +90,13 @@ unfinished_messages unfinished_before(pointer self, const local_queue& queue, qu
   if (end.value <= 0) return {};
   const auto& state = self->state;
   auto bounds = state.parts.bounds(queue);
-  if (state.machine.offsets().find(queue).offset < bounds.min)
+  const auto committed = state.machine.offsets().find(queue).offset;
+  // An orderly consumer may have fetched expired messages. It commits when it is past them.
+  if (committed != no_offset && state.machine.owners().is_locked(queue))
+    bounds.min = committed;
+  else if (committed < bounds.min)
     bounds.min = std::min(bounds.min, first_retained_in(self, queue));
-  if (std::min(std::max(state.machine.offsets().find(queue).offset, bounds.min), bounds.max) >= end)
-    return {};
+  if (std::min(std::max(committed, bounds.min), bounds.max) >= end) return {};
   const auto open = state.pops.queues.find(queue);
   const auto* whole = open == state.pops.queues.end() ? nullptr : open->second.whole();
   auto groups = whole == nullptr ? std::nullopt : whole->unfinished_before(end);
