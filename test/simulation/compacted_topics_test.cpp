@@ -1,4 +1,5 @@
 #include "messages/compaction.hpp"
+#include "messages/gateway_requests.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace compacted_topics_test {
