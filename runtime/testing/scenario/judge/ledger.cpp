@@ -226,6 +226,7 @@ private:
   /// offset may have been another message's until then.
   bool may_reuse_offset(const ledger_entry& entry, story_time since) const {
     const bool is_delayed = entry.sender().delay > 0ms || entry.sender().delay_level > 0;
+    if (is_delayed && seen_.replicas.left_behind(since, run_.ended)) return true;
     return is_delayed && std::ranges::any_of(story_.steps, [&](const step& one) {
              return one.at >= since && (one.what == deed::restore || one.what == deed::wipe_disk);
            });
