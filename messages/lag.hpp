@@ -37,6 +37,7 @@ CAFMQ_INSPECT(topic_lag_details, topic, at_most, is_dropped, is_read_unordered)
 struct lag_details {
   lag_accuracy accuracy = lag_accuracy::exact;
   std::vector<topic_lag_details> topics{}; ///< sorted
+  bool is_paused = false;                  ///< on at least one broker
 
   /// The upper bound of the lag, unless that is unknown.
   std::int64_t at_most() const {
@@ -46,7 +47,7 @@ struct lag_details {
     return sum;
   }
 };
-CAFMQ_INSPECT(lag_details, accuracy, topics)
+CAFMQ_INSPECT(lag_details, accuracy, topics, is_paused)
 
 /// Of consumer groups.
 using lag_details_table = std::map<group_name, lag_details>;

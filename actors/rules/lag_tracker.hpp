@@ -20,6 +20,7 @@ struct lag_group_facts {
   std::vector<subscription> filters{}; ///< of its last members
   family_pointer family{};
   bool pops_in_order = false;
+  bool is_paused = false;
 };
 
 /// The same of a topic.

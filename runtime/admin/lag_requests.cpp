@@ -88,6 +88,7 @@ std::vector<caf::expected<lag_report>> lag_reports_of(const cluster_questions& c
 
 void add_details(const lag_details& from, lag_details& whole) {
   whole.accuracy = std::max(whole.accuracy, from.accuracy);
+  whole.is_paused |= from.is_paused;
   for (const auto& one : from.topics) {
     const auto sum =
       std::ranges::lower_bound(whole.topics, one.topic, {}, &topic_lag_details::topic);

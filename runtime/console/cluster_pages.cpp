@@ -273,7 +273,7 @@ std::string show_groups(page_ground& ground, const page_request& request) {
     .number("at", seen->at)
     .raw("groups", array_of(groups,
                             [&](const auto& one) {
-                              return json_of(one, seen->at, details_of(details, one).accuracy);
+                              return json_of(one, seen->at, details_of(details, one));
                             }))
     .raw("unreachable", unreachable_masters(ground))
     .str();
@@ -293,7 +293,7 @@ std::string show_group(page_ground& ground, const page_request& request) {
                           [](const lag_moment& one) {
                             return json_array({std::to_string(one.at), std::to_string(one.lag)});
                           }))
-    .raw("troubles", array_of(troubles_of(group.summary, now),
+    .raw("troubles", array_of(troubles_of(group.summary, now, {}, group.details),
                               [](const auto& one) { return json_text(one.sentence); }))
     .str();
 }

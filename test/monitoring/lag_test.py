@@ -75,7 +75,10 @@ def test_a_dropped_topic_has_no_lag_and_can_be_removed(cluster, credential):
     assert "subscribe to topic new" in cluster.run("group remove-topic billing new", *user, code=1).stderr
     cluster.run("group set billing --consuming off")
     assert "is paused" in cluster.run("group remove-topic billing old", *user, code=1).stderr
+    assert "paused" in cluster.cafmq("group list")
+    assert "group billing: it is paused" in cluster.cafmq("doctor", code=None)
     cluster.run("group set billing --consuming on")
+    assert "paused" not in cluster.cafmq("group list")
     assert "before 5 unread messages" in cluster.run("group remove-topic billing old", *user).stderr
     node.kill()
     node.start()

@@ -24,7 +24,8 @@ std::optional<lag_group_facts> lag_facts_of(const state& broker, const group_nam
   return lag_group_facts{
     entry_or_empty(broker, group).unsaved_filters.value_or(settings->observed.filters), family,
     settings->consume_orderly || settings->observed.is_ordered
-      || (family && family->has_ordered_parent)};
+      || (family && family->has_ordered_parent),
+    !settings->consume_enable};
 }
 
 lag_topic_facts lag_facts_of(const state& broker, const topic_config& topic) {

@@ -33,8 +33,9 @@ void begin_count(pointer self, const watched_pointer& group) {
 
 void end_count(pointer self, const watched_pointer& group) {
   group->last_at = self->clock().now();
-  group->last = std::make_shared<const reported_group>(
-    group->tracker.report(group->last_at, self->state.parts.clock()));
+  auto result = group->tracker.report(group->last_at, self->state.parts.clock());
+  result.details.is_paused = group->facts.is_paused;
+  group->last = std::make_shared<const reported_group>(std::move(result));
   for (const auto& done : std::exchange(group->waiting, {}))
     done(group->last);
   if (!group->waiting_next.empty()) begin_count(self, group);

@@ -55,10 +55,10 @@ std::vector<symptom> examine_groups(const checked_cluster& cluster, wall_time_ms
     }
   for (const auto& group : all.groups) {
     if (!group.consumers && group.members > 0) oldest_open.erase(group.group);
-    const auto& details = details_of(all.details, group);
+    auto details = details_of(all.details, group);
     // An unreachable broker is one finding, and not one for each group.
-    const auto accuracy = all.unreachable.empty() ? details.accuracy : lag_accuracy::estimated;
-    for (const auto& trouble : troubles_of(group, now, all.lanes, accuracy))
+    if (!all.unreachable.empty()) details.accuracy = lag_accuracy::estimated;
+    for (const auto& trouble : troubles_of(group, now, all.lanes, details))
       found.push_back(group_finding(group.group, trouble));
     for (const auto& note : notes_on(group.group, details)) {
       found.push_back(group_finding(group.group, {{}, note, true}));

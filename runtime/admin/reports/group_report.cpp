@@ -47,9 +47,9 @@ std::string marked_lag(std::int64_t lag, lag_accuracy accuracy) {
   return (accuracy == lag_accuracy::estimated ? "~" : "") + grouped(lag);
 }
 
-std::string state_text(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
+std::string state_text(const group_summary& group, wall_time_ms now, const lag_details& details) {
   std::string text;
-  for (const auto& trouble : troubles_of(group, now, {}, accuracy))
+  for (const auto& trouble : troubles_of(group, now, {}, details))
     text += (text.empty() ? "" : ", ") + trouble.words;
   if (!text.empty()) return text;
   return group.members == 0 ? "unused" : "ok";
@@ -76,7 +76,7 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   if (group.is_paused) text += ", paused";
   if (group.rate_limit > 0) text += ", limited to " + grouped(group.rate_limit) + " messages/s";
   text += "\n";
-  for (const auto& trouble : troubles_of(summary, now, group.lanes, group.details.accuracy))
+  for (const auto& trouble : troubles_of(summary, now, group.lanes, group.details))
     text += "! " + trouble.sentence + "\n";
   for (const auto& note : notes_on(summary.group, group.details))
     text.append("note: ").append(note).append("\n");
@@ -128,9 +128,9 @@ std::string queue_table(const consumer_group& group, wall_time_ms now) {
 
 std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
                                        const std::vector<lane_status>& lanes,
-                                       lag_accuracy accuracy) {
+                                       const lag_details& details) {
   std::vector<group_trouble> found;
-  if (accuracy == lag_accuracy::unknown && has_lag(group))
+  if (details.accuracy == lag_accuracy::unknown && has_lag(group))
     found.push_back({"lag unknown",
                      "its lag is unknown, because a broker has not reported it in time; try "
                      "again, and check the brokers with cafmq cluster show"});
@@ -143,6 +143,14 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
       {counted(group.silent_members, "member", " silent", "s silent"),
        counted(group.silent_members, "member", " does", "s do")
          + " not respond; check whether the process is frozen or its network is down"});
+  const bool is_late =
+    group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms;
+  if (details.is_paused)
+    found.push_back(
+      {"paused",
+       "it is paused, so its members get no messages; resume it with: cafmq group set "
+         + group.group.value + " --consuming on",
+       group.stuck_queues == 0 && !is_late});
   const auto own = std::ranges::find(lanes, group.group, &lane_status::group);
   if (own != lanes.end() && !own->problem.empty())
     found.push_back({"lane", printable_line(own->problem), group.lag == 0});
@@ -150,12 +158,12 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
     found.push_back(
       {"no members", "messages are waiting, and the group has no members; start a consumer"
                        + alternative_to_consumer(own == lanes.end() ? nullptr : &*own)});
-  else if (group.stuck_queues > 0)
+  else if (group.stuck_queues > 0 && !details.is_paused)
     found.push_back({counted(group.stuck_queues, "queue", " stuck", "s stuck"),
                      counted(group.stuck_queues, "queue", " is", "s are")
                        + " stuck: messages are waiting, and none was finished for a minute; check "
                          "the consumers' logs"});
-  else if (group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms)
+  else if (is_late && !details.is_paused)
     found.push_back({"late", "the group is consuming, but messages wait for more than a minute; "
                              "add members, or make them faster"});
   return found;
@@ -191,7 +199,7 @@ void sort_by_trouble(std::vector<group_summary>& groups, wall_time_ms now,
                      const lag_details_table& details) {
   const auto rank = [&](const group_summary& group) {
     int urgency = group.consumers ? 2 : 3;
-    if (!troubles_of(group, now, {}, details_of(details, group).accuracy).empty())
+    if (!troubles_of(group, now, {}, details_of(details, group)).empty())
       urgency = group.members == 0 ? 1 : 0;
     return std::pair{urgency, group.group.value};
   };
@@ -210,9 +218,9 @@ std::string group_table(const std::vector<group_summary>& groups, wall_time_ms n
                         const lag_details_table& details) {
   text_table table{{"group", "state", "lag", "lag time", "members", "kind", "subscriptions"}};
   for (const auto& group : groups) {
-    const auto accuracy = details_of(details, group).accuracy;
-    table.add({group.group.value, state_text(group, now, accuracy),
-               has_lag(group) ? marked_lag(group.lag, accuracy) : "-",
+    const auto& own = details_of(details, group);
+    table.add({group.group.value, state_text(group, now, own),
+               has_lag(group) ? marked_lag(group.lag, own.accuracy) : "-",
                waiting_text(group.lag, group.waiting_since, now), std::to_string(group.members),
                kind_of(group), subscriptions_text(group)});
   }

@@ -22,7 +22,7 @@ struct group_trouble {
 /// What is wrong with a group, the worst first. `now`: wall time, as in all functions here.
 std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms now,
                                        const std::vector<lane_status>& lanes = {},
-                                       lag_accuracy accuracy = lag_accuracy::exact);
+                                       const lag_details& details = {});
 
 /// Sentences on what may be intended: dropped topics, and FIFO topics that are read without order.
 std::vector<std::string> notes_on(const group_name& group, const lag_details& details);

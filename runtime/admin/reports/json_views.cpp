@@ -63,9 +63,9 @@ const char* model_text(const group_summary& group) {
   return group.model == message_model::clustering ? "clustering" : "broadcasting";
 }
 
-json_line summary_line(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
+json_line summary_line(const group_summary& group, wall_time_ms now, const lag_details& details) {
   std::vector<std::string> troubles;
-  for (const auto& trouble : troubles_of(group, now, {}, accuracy))
+  for (const auto& trouble : troubles_of(group, now, {}, details))
     troubles.push_back(trouble.words);
   return json_line{}
     .text("group", group.group.value)
@@ -80,7 +80,7 @@ json_line summary_line(const group_summary& group, wall_time_ms now, lag_accurac
     .number("stuckQueues", group.stuck_queues)
     .number("subscriptionSets", group.subscription_sets)
     .raw("topics", json_of(group.topics))
-    .text("lagAccuracy", accuracy_name(accuracy));
+    .text("lagAccuracy", accuracy_name(details.accuracy));
 }
 
 } // namespace
@@ -152,8 +152,8 @@ json_line queue_line(const message_queue& queue) {
     .number("queueId", queue.id.value);
 }
 
-std::string json_of(const group_summary& group, wall_time_ms now, lag_accuracy accuracy) {
-  return summary_line(group, now, accuracy).str();
+std::string json_of(const group_summary& group, wall_time_ms now, const lag_details& details) {
+  return summary_line(group, now, details).str();
 }
 
 std::string json_of(const consumer_group& group, wall_time_ms now) {
@@ -187,7 +187,7 @@ std::string json_of(const consumer_group& group, wall_time_ms now) {
   lanes.reserve(group.lanes.size());
   for (const auto& one : group.lanes)
     lanes.push_back(json_of(one));
-  return summary_line(group.summary, now, group.details.accuracy)
+  return summary_line(group.summary, now, group.details)
     .number("lagAtMost", group.details.at_most())
     .number("rateLimit", group.rate_limit)
     .raw("lanes", json_array(lanes))

@@ -13,8 +13,7 @@ namespace cafmq {
 std::string json_of(const broker_report& report, const std::vector<name_server_view>& servers = {});
 std::string json_of(const missing_broker& broker);
 std::string json_of(const controller_report& controller);
-std::string json_of(const group_summary& group, wall_time_ms now,
-                    lag_accuracy accuracy = lag_accuracy::exact);
+std::string json_of(const group_summary& group, wall_time_ms now, const lag_details& details = {});
 std::string json_of(const consumer_group& group, wall_time_ms now);
 std::string json_of(const waiting_transaction& one);
 std::string json_of(const dead_letter_count& count);

@@ -52,7 +52,7 @@ exit_code show_groups(const group_options& options) {
   sort_by_trouble(all.groups, now, all.details);
   if (options.json)
     for (const auto& group : all.groups)
-      print(json_of(group, now, details_of(all.details, group).accuracy) + "\n");
+      print(json_of(group, now, details_of(all.details, group)) + "\n");
   else if (!all.groups.empty())
     print(group_table(all.groups, now, all.details));
   else if (all.unreachable.empty())

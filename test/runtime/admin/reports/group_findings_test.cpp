@@ -21,6 +21,21 @@ TEST_CASE("group_findings: an unknown lag is neither 0 nor healthy, and an estim
   CHECK(table().find("~1,200") != std::string::npos);
 }
 
+TEST_CASE(
+  "group_findings: a pause is a note until messages wait, and its consumers are not blamed") {
+  checked_cluster seen;
+  auto& group = seen.groups.groups.emplace_back();
+  group.group = {"billing"};
+  group.members = 1;
+  seen.groups.details[group.group].is_paused = true;
+  CHECK(examine_groups(seen, 0).at(0).how_bad == symptom::weight::note);
+  group.stuck_queues = 1;
+  const auto found = examine_groups(seen, 0);
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].how_bad == symptom::weight::trouble);
+  CHECK(found[0].what.ends_with("cafmq group set billing --consuming on"));
+}
+
 TEST_CASE("group_findings: an open transaction needs a producer of its group") {
   checked_cluster seen;
   auto& open = seen.transactions.emplace_back().facts;
