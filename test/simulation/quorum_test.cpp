@@ -273,6 +273,21 @@ TEST_CASE("O3: locks are granted when all disks are full") {
   }
 }
 
+TEST_CASE("a master whose slaves are full notices that its own disk has filled") {
+  three_replicas s;
+  const auto reports_own_disk = [&] {
+    return s.system.ask<broker_status>(s.broker("1"), get_broker_status{})
+      ->store.refusal.starts_with("disk full: the disk of " + s.disk("1").description());
+  };
+  s.disk("2").now.used_percent = s.disk("3").now.used_percent = 99;
+  s.system.advance(45s);
+  REQUIRE_FALSE(s.is_acknowledged());
+  REQUIRE_FALSE(reports_own_disk());
+  s.disk("1").now.used_percent = 99;
+  s.system.advance(45s);
+  CHECK(reports_own_disk());
+}
+
 TEST_CASE("D31: a master that cannot do its job is replaced once, within five seconds") {
   three_replicas s;
   SUBCASE("no slaves") {

@@ -50,7 +50,10 @@ void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin,
 /// topics, settings and progress. A full disk cannot wait for that.
 void await_confirmed_log(commit_log_state& state,
                          const std::function<void(const caf::error&)>& then) {
-  if (state.is_copy || state.store().refusal() || planted(bug::expire_unconfirmed)) return then({});
+  const bool is_full =
+    state.store().refusal()
+    || state.store().disk_used_percent() > state.config.disk_space_warning_level_ratio;
+  if (state.is_copy || is_full || planted(bug::expire_unconfirmed)) return then({});
   const auto unconfirmed = make_error(
     errc::service_not_available,
     "retention waits until the replicas have confirmed the log; try again when they are in sync");
