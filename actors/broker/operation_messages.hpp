@@ -30,8 +30,7 @@ using settings_keeper_handle =
 
 /// The draining actor to its broker, which follows the phase.
 struct drain_progressed {
-  drain_status status; ///< without what broadcasting groups have not read
-  std::vector<group_summary> broadcasting{};
+  drain_status status;
 };
 
 using drain_host_handle =
