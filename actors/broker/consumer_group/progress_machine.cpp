@@ -67,12 +67,18 @@ progress_machine::join(const join_consumer_group& request, process sender, conne
 /// Brings a client that was not connected during a reset to the present generation.
 void progress_machine::resume(const group_member& who, const join_consumer_group& joined,
                               connection over) {
-  const auto missed = resets_.join(who.client);
+  const auto since_join = resets_.join(who.client);
+  std::set<local_queue> missed{since_join.begin(), since_join.end()};
+  // A move waits in the session for the client's next pull, and is lost if the connection ends.
+  if (is_choosing(who.client))
+    for (const auto& queue : resets_.unclaimed_by(who.client))
+      if (!queue.topic.value.starts_with(light_prefix)) missed.insert(queue);
   if (missed.empty() || joined.model != message_model::clustering) return;
   if (takes_part(joined.sharing) && !is_choosing(who.client)) return drop_positions(who);
   if (!joined.is_push_client) return;
   for (const auto& one : resets_.take_provisional(over))
-    if (offsets_.find(one.replaced.queue).offset == one.offset)
+    if (missed.contains(one.replaced.queue)
+        && offsets_.find(one.replaced.queue).offset == one.offset)
       set_offset(one.replaced, progress_effects::cause::corrected);
   effects_.needs_save |= offsets_.has_changes();
   group_moved moved{group_, {}};

@@ -59,11 +59,20 @@ std::vector<local_queue> reset_table::join(const client_id& client) {
   return missed;
 }
 
+std::vector<local_queue> reset_table::unclaimed_by(const client_id& client) const {
+  std::vector<local_queue> result;
+  for (const auto& [queue, reset] : queues_)
+    if (!reset.owners.contains(client)) result.push_back(queue);
+  return result;
+}
+
 void reset_table::acquire(const client_id& client, const local_queue& queue) {
   const auto reset = queues_.find(queue);
   if (reset == queues_.end()) return;
   reset->second.was_owned = true;
-  if (is_stale(client, queue)) reset->second.owners.insert(client);
+  auto& owners = reset->second.owners;
+  if (owners.size() >= clients_max) owners.erase(owners.begin());
+  owners.insert(client);
 }
 
 bool reset_table::is_stale(const client_id& client, const local_queue& queue) const {
@@ -111,6 +120,7 @@ void reset_table::restore(const std::vector<queue_owner>& saved) {
     if (one.client.value.empty()) continue;
     track(one.client);
     clients_.at(one.client) = {last_generation_, last_generation_};
+    acquire(one.client, one.queue);
   }
   for (const auto& [queue, count] : counts)
     if (count == 1) raise_generation(queue);

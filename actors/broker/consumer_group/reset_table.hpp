@@ -45,6 +45,8 @@ public:
   void track(const client_id& client);
   /// Returns the queues that were reset since it last joined.
   std::vector<local_queue> join(const client_id& client);
+  /// The queues that it has not had since their reset.
+  std::vector<local_queue> unclaimed_by(const client_id& client) const;
   /// It has become the queue's owner.
   void acquire(const client_id& client, const local_queue& queue);
   /// False for a client that is not tracked, such as a tool.
@@ -81,7 +83,7 @@ private:
 
   struct reset_queue {
     generation current = 0;
-    std::set<client_id> owners{}; ///< in this generation, of those that have not joined in it
+    std::set<client_id> owners{}; ///< in this generation
     bool was_owned = false;
     std::optional<provisional_commit> provisional{};
     std::optional<queue_offset> end{}; ///< of the queue, at the first `expire`

@@ -80,6 +80,25 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: later masters move only who has mi
   CHECK(is_moved(a));
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: each connection is moved until the client obeys") {
+  const auto is_moved_again = [this] {
+    machine.end_process(a.process, progress_machine::process_end::cut_off, now);
+    machine.take_effects();
+    join(a);
+    return !machine.take_effects().notices.empty();
+  };
+  join(a);
+  CHECK(claim(a, first));
+  machine.reset({{first, {20}}});
+  confirm();
+  SUBCASE("at the same master") {}
+  SUBCASE("after a failover") { fail_over(); }
+  CHECK(is_moved_again());
+  CHECK(is_moved_again());
+  CHECK(claim(a, first));
+  CHECK_FALSE(is_moved_again());
+}
+
 TEST_CASE_FIXTURE(fixture, "reset_table: a reset is kept as long as messages from before it") {
   reset_table resets;
   resets.raise_generation(first);
