@@ -1,6 +1,7 @@
 #include "actors/broker/consumer_group/carried_positions.hpp"
 #include "actors/broker/consumer_group/progress_fixture.hpp"
 #include "actors/broker/consumer_group/reset_table.hpp"
+#include "actors/rules/tool_client.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::progress_machine_offsets_test {
@@ -19,6 +20,13 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a reset refuses commits of an olde
   machine.unlock(a, {first});
   commit(a, first, 21);
   CHECK(offset_in(first) == 21);
+}
+
+TEST_CASE_FIXTURE(fixture, "progress_machine: a tool may commit in a member's queue") {
+  join(a);
+  CHECK(claim(a, first));
+  commit({tool_client(), 0}, first, 30);
+  CHECK(offset_in(first) == 30);
 }
 
 TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claim does not hold up a reset") {
