@@ -277,7 +277,7 @@ def sequence(p):
             p.call(label, 200, body={"groupName": pulling, "retryMaxTimes": offset, "consumeEnable": tag == "a"})
         else:
             p.call(label, 207, {"groupName": pulling, "cleanOffset": tag == "a"})
-        p.offset(f"{label} then offset", pulling, topic, queue)
+        p.offset(f"{label} then offset{' in an added queue' if queue >= 2 else ''}", pulling, topic, queue)
         p.call(f"{label} then group", 352, {"group": pulling})
 
 
