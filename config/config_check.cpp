@@ -213,7 +213,7 @@ private:
     check_name("broker.brokerName", c.broker_name);
     check_name("broker.brokerClusterName", c.broker_cluster_name);
     if (!c.drain_to.empty()) check_name("broker.drainTo", c.drain_to);
-    if (c.drain_to == c.broker_name)
+    if (!c.drain_to.empty() && c.drain_to == c.broker_name)
       faults_.add("broker.drainTo", "names this broker itself; name another one");
     if (!is_ipv4(c.broker_ip1) || c.broker_ip1 == "0.0.0.0")
       faults_.add("broker.brokerIP1", "is \"" + c.broker_ip1

@@ -33,6 +33,15 @@ std::int64_t number_for(apache_file& file, const std::string& key, const config_
   return usable;
 }
 
+/// These cannot be empty, and their defaults name no address, identity or place of data.
+std::string text_for(apache_file& file, const std::string& key, const config_field& field,
+                     const std::string& usual) {
+  const bool has_safe_default = field.key == "messageDelayLevel" || field.key == "deleteWhen";
+  if (!has_safe_default || !file.text(key).empty()) return file.text(key);
+  file.note(key, "is empty; " + usual + " is used");
+  return usual;
+}
+
 std::string value_for(apache_file& file, const std::string& key, const config_field& field) {
   const auto usual = field.get(apache_defaults());
   const bool is_apaches = field.section != "node" && key == field.key;
@@ -41,7 +50,7 @@ std::string value_for(apache_file& file, const std::string& key, const config_fi
     case field_kind::integer:
       return to_text(number_for(file, key, field, std::get<std::int64_t>(usual)));
     case field_kind::addresses: return address_list(file.text(key));
-    case field_kind::text: return file.text(key);
+    case field_kind::text: return text_for(file, key, field, to_text(usual));
     case field_kind::choice: break;
   }
   if (is_apaches) return file.choice(key, field.choices, std::get<std::string>(usual));

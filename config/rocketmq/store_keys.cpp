@@ -127,7 +127,7 @@ store_place translate_store(apache_file& file) {
   refuse_other_formats(file);
   set_light_queues(file, store);
   set_disk_ratios(file);
-  if (file.has("deleteWhen"))
+  if (!file.text("deleteWhen").empty())
     file.set("store.deleteWhen", joined(split_list(file.text("deleteWhen"), ';'), ";"));
   constexpr std::int64_t unit_bytes = 20; // Apache rounds a queue file up to whole entries
   const auto queue_bytes = file.number("mappedFileSizeConsumeQueue", 6'000'000);

@@ -48,8 +48,8 @@ caf::error failure_of_wait(wait_end end, tls_socket& connection, const host_port
   if (!connection.has_spoken_tls())
     return make_error(errc::not_supported,
                       server_at(address)
-                        + " closed the connection without a TLS handshake; check that it has TLS "
-                          "turned on (node.clusterTlsMode, node.tlsServerMode)");
+                        + " closed the connection without a TLS handshake; check that it runs, and "
+                          "has TLS turned on (node.clusterTlsMode, node.tlsServerMode)");
   if (const auto& problem = connection.session().problem(); !problem.empty())
     return denied(address, problem);
   return make_error(errc::broker_not_exist,

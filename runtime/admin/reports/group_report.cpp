@@ -172,9 +172,9 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
 std::vector<std::string> notes_on(const group_name& group, const lag_details& details) {
   const auto dropped = [&](const std::string& topic) {
     return "no member subscribes to topic " + topic
-           + " any more, so its messages do not count as lag; delete these offsets with: cafmq "
-             "group remove-topic "
-           + group.value + " " + topic;
+           + " any more, so its messages do not count as lag; "
+           + (details.is_paused ? "resume the group, and " : "")
+           + "delete these offsets with: cafmq group remove-topic " + group.value + " " + topic;
   };
   const auto unordered = [&](const std::string& topic) {
     return "it reads FIFO topic " + topic

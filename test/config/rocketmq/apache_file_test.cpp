@@ -50,8 +50,9 @@ TEST_CASE("apache_file: an unset variable of a template weakens nothing") {
        {"aclEnable=", "authorizationEnabled= ", "checkCRCOnRecover=", "fileReservedTime="})
     CHECK_MESSAGE(fake_machine{}.refuses(line), line);
   CHECK(fake_machine{}.faults("listenPort=\nautoCreateTopicEnable=\nbrokerIP1=") == "");
-  for (const char* line : {"flushDiskType=", "brokerRole=", "enableControllerMode=",
-                           "cleanFileForciblyEnable=", "enableDLegerCommitLog="})
+  for (const char* line :
+       {"flushDiskType=", "brokerRole=", "enableControllerMode=", "cleanFileForciblyEnable=",
+        "enableDLegerCommitLog=", "deleteWhen=", "messageDelayLevel="})
     CHECK_MESSAGE(fake_machine{}.faults(line) == "", line);
 }
 
