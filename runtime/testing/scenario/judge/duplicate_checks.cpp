@@ -69,8 +69,7 @@ public:
       add(allowance::late_request, outages_met(message));
     add(allowance::torn_batch, tears_met(message));
     add(allowance::deduplication_window, outlasts_deduplication(message) ? 1 : 0);
-    add(allowance::repeated_release,
-        message.waits() && restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0);
+    add(allowance::repeated_release, repeated_releases(message));
     const auto extra = message.stored_on.size() - 1;
     reasons.resize(reasons.size() < extra ? 0 : extra);
     return reasons;
@@ -166,6 +165,25 @@ private:
     return time >= deduplication_time
            || (interruptions(seen_, message) > 0
                && clock_skew(seen_.of, end) >= deduplication_time);
+  }
+
+  /// T2: a new master releases the last delayed or committed messages again, and cannot find a copy
+  /// that has expired. Counts the masters that began over an hour after the send, up to the number
+  /// of expired copies, and a restore that has brought moved timers back.
+  std::int64_t repeated_releases(const message_fate& message) const {
+    if (!message.waits()) return 0;
+    const auto restored = restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
+    const auto expired =
+      std::ranges::count(message.audit, audit_entry::kind::removed, &audit_entry::what);
+    const auto masters = std::ranges::count_if(seen_.events, [&](const seen_event& one) {
+      if (one.at < message.sent_at) return false;
+      const auto broker = broker_name_of(seen_.of, seen_.processes[one.process]);
+      const auto begins = seen_.has_slaves(broker) ? happening::leads : happening::started;
+      return one.what == begins && !broker.empty()
+             && calendar_.between(message.sent_at, one.at) + clock_skew(seen_.of, one.at)
+                  >= deduplication_time;
+    });
+    return restored + std::min(expired, masters);
   }
 
   const evidence& seen_;
