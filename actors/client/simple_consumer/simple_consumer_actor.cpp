@@ -250,7 +250,15 @@ void settle(pointer self, state::settling& one) {
   auto promise = one.promise;
   make_request(self, state.links.at(one.what.broker), state.parts.request_limit, one.what.what)
     .then([=](const popped_settled& answer) mutable { promise.deliver(answer); },
-          [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+          [=](caf::error& why) mutable {
+            // A master whose lease has just lapsed still delivers, but settles nothing.
+            const auto code = code_of(why);
+            if ((code != errc::is_slave && code != errc::service_not_available)
+                || self->clock().now() >= one.until)
+              return static_cast<void>(promise.deliver(std::move(why)));
+            self->state.settlings.push_back(one);
+            look_soon(self);
+          });
 }
 
 void go_on(pointer self) {

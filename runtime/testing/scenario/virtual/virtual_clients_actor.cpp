@@ -345,16 +345,9 @@ void finish_popped(popping_pointer self) {
   for (auto* letter : {&done, &failed, &hopeless})
     if (!letter->what.receipts.empty()) {
       ++state.unsettled;
-      self->request(state.consumer, caf::infinite, *letter)
+      self->request(state.consumer, caf::infinite, std::move(*letter))
         .then([=](const popped_settled&) { settled(); },
-              [=, request = *letter](const caf::error& why) {
-                // As the SDKs do. After other errors the messages come again.
-                const auto code = code_of(why);
-                if (request.what.outcome == pop_outcome::hopeless
-                    && (code == errc::is_slave || code == errc::service_not_available))
-                  self->delayed_send(self, std::chrono::seconds{2}, request);
-                settled();
-              });
+              [=](const caf::error&) { settled(); }); // they come again
     }
   state.at_work = {};
   if (state.goodbye) return end_popping(self);
@@ -366,10 +359,6 @@ caf::behavior popping_actor(popping_pointer self, popping_state start) {
   self->state = std::move(start);
   pop_next(self);
   return {[=](next_send) { pop_next(self); }, [=](work_ends) { finish_popped(self); },
-          [=](const settle_received& again) {
-            self->request(self->state.consumer, caf::infinite, again)
-              .then([](const popped_settled&) {}, [](const caf::error&) {});
-          },
           [=](const close_consumer&) {
             auto& goodbye = self->state.goodbye;
             goodbye = self->make_response_promise<consumer_closed>();
