@@ -45,13 +45,6 @@ public:
       return one->what == audit_entry::kind::resent_truncated;
     };
     add(allowance::resent_copy, std::ranges::count_if(message.audit, is_resent));
-    // Both sites release it while they are apart. A copy that expires then is not resent.
-    const auto has_expired_apart = [this](const audit_entry* one) {
-      return one->what == audit_entry::kind::removed
-             && seen_.replicas.both_served(one->at, one->at).has_value();
-    };
-    if (message.waits() && std::ranges::any_of(message.audit, has_expired_apart))
-      add(allowance::forced_site, 1);
     add(allowance::key_copy, key_copies(message));
     if (is_grpc)
       add(allowance::grpc_resend, message.attempts - 1);
