@@ -263,7 +263,7 @@ private:
     request.count_max = 1;
     const auto found = cluster_.try_broker<pulled_messages>(master_, request);
     if (!found && !is_refusal(code_of(found.error()))) refuse(master_, found.error());
-    if (!found || found->records.size() == 0) return false;
+    if (!found || found->records.empty()) return false;
     const auto half = check_record(found->records.span()).record;
     if (half.offset != one.offset || half.position >= one.common_end) return false;
     const std::string id{facts_of(half).unique_key};

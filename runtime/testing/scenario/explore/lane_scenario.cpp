@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/explore/lane_scenario.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "runtime/testing/scenario/explore/dice.hpp"
 #include "runtime/testing/scenario/explore/grpc_scenario.hpp"
