@@ -243,7 +243,7 @@ void add_learners(family_list& to, const std::vector<site_replica>& learners) {
     const labels learner{{"learner", std::to_string(one.member)}, {"address", one.address}};
     const auto lag = lag_ms_of(one);
     to.gauge("cafmq_learner_lag_seconds",
-             "A learner has all that was confirmed up to so long ago; +Inf: it has nothing",
+             "Time by which a learner is behind the confirmed log; +Inf: it has no copy",
              lag < 0 ? std::numeric_limits<double>::infinity()
                      : static_cast<double>(lag) / ms_a_second,
              learner);
