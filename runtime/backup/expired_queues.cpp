@@ -84,10 +84,8 @@ expired_queues(const std::string& root, log_position log_begin) {
   if (auto loaded = queues.load(); !loaded) return loaded.error();
   for (const auto& queue : queues.all()) {
     const auto max = queue->units.max();
-    const auto end = queue->units.end_position();
-    // An unknown end must not seem older than an earlier deletion of the topic.
-    if (max.value > 0 && end <= log_begin)
-      found.push_back({queue->name, max, {-1}, max, end.value > 0 ? end : log_begin});
+    const auto end = end_in_log(*queue, log_begin);
+    if (max.value > 0 && end <= log_begin) found.push_back({queue->name, max, {-1}, max, end});
   }
   return found;
 }

@@ -362,7 +362,7 @@ caf::expected<void> message_store::remove_topic(const topic_name& topic) {
   if (!repair_.is_broken())
     if (auto synced = sync(); !synced) return synced;
   if (auto added = add_deletion({topic, visible_}); !added) return added;
-  return contents_->queues.remove_topic(topic.value, visible_);
+  return contents_->queues.remove_topic(topic.value, visible_, begin());
 }
 
 std::shared_ptr<store_scan> message_store::begin_scan() {

@@ -24,7 +24,8 @@ caf::expected<void> message_store::copy_deletions(const std::vector<topic_deleti
   for (const auto& one : deletions) {
     if (knows(one)) continue;
     if (auto added = add_deletion(one); !added) return added;
-    if (auto removed = contents_->queues.remove_topic(one.topic.value, one.log_end); !removed)
+    if (auto removed = contents_->queues.remove_topic(one.topic.value, one.log_end, begin());
+        !removed)
       return removed;
   }
   return caf::unit;

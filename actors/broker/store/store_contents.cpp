@@ -24,6 +24,11 @@ stored_queue::stored_queue(store_directory& directory, const local_queue& queue,
     : name(queue), units(directory, folder_of(queue), file_bytes),
       key_seed(java_hash(queue.topic.value + "#")) {}
 
+log_position end_in_log(const stored_queue& queue, log_position log_begin) {
+  const auto end = queue.units.end_position();
+  return end.value == 0 && queue.units.max().value > 0 ? log_begin : end;
+}
+
 caf::expected<void> queue_table::load() {
   auto topics = directory_.folders(queues_folder);
   if (!topics) return topics.error();
@@ -80,8 +85,9 @@ caf::expected<void> queue_table::clear() {
   return remove_now(queues);
 }
 
-caf::expected<void> queue_table::remove_topic(std::string_view topic, log_position log_end) {
-  auto queues = detach_topic(topic, log_end);
+caf::expected<void> queue_table::remove_topic(std::string_view topic, log_position log_end,
+                                              log_position log_begin) {
+  auto queues = detach_topic(topic, log_end, log_begin);
   return remove_now(queues);
 }
 
@@ -91,13 +97,14 @@ caf::expected<void> queue_table::remove_now(detached& queues) {
   return removed;
 }
 
-queue_table::detached queue_table::detach_topic(std::string_view topic, log_position log_end) {
+queue_table::detached queue_table::detach_topic(std::string_view topic, log_position log_end,
+                                                log_position log_begin) {
   detached result;
   bool is_whole_topic = true;
   // Only this thread changes the table, so it may read it without the lock.
   auto i = queues_.lower_bound(by_name::view{topic, 0});
   while (i != queues_.end() && i->first.first == topic) {
-    if (i->second->units.end_position() > log_end) {
+    if (end_in_log(*i->second, log_begin) > log_end) {
       is_whole_topic = false;
       ++i;
       continue;

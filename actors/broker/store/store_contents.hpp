@@ -48,6 +48,10 @@ struct stored_queue {
   std::atomic<std::int64_t> tier_first{-1}; ///< below 0: the tier has nothing of it
 };
 
+/// Where the queue's messages end, to tell whether they precede a deletion of its topic. A queue
+/// that has an offset and no unit was begun after all deletions before `log_begin`.
+log_position end_in_log(const stored_queue& queue, log_position log_begin);
+
 /// All queues of a store. The writer adds and removes, any thread finds. The lock is never held
 /// while files change, because event loops and workers wait for it.
 class queue_table {
@@ -66,7 +70,8 @@ public:
   caf::expected<void> clear();
   /// Removes the queues of a topic that was deleted when the log ended at `log_end`, with their
   /// files; those that were made again since then stay. Error: io_error.
-  caf::expected<void> remove_topic(std::string_view topic, log_position log_end);
+  caf::expected<void> remove_topic(std::string_view topic, log_position log_end,
+                                   log_position log_begin);
 
   /// The same in three steps, of which any thread may do the second. The third takes back the
   /// queues whose files could not be removed. The topic gets no record in between.
@@ -74,7 +79,7 @@ public:
     std::vector<std::shared_ptr<stored_queue>> queues;
     std::string folder; ///< empty: it stays
   };
-  detached detach_topic(std::string_view topic, log_position log_end);
+  detached detach_topic(std::string_view topic, log_position log_end, log_position log_begin);
   caf::expected<void> remove_files(detached& of);
   void attach(const detached& rest);
 

@@ -31,7 +31,7 @@ log_position deletion_end(const message_store& store, const topic_name& topic) {
   auto end = store.view()->confirmed_end();
   if (end < store.end())
     for (const auto& queue : store.contents()->queues.all())
-      if (queue->name.topic == topic) end = std::max(end, queue->units.end_position());
+      if (queue->name.topic == topic) end = std::max(end, end_in_log(*queue, store.begin()));
   return end;
 }
 
@@ -98,7 +98,7 @@ void topic_deleter::run(const topic_deletion& deletion, const continuation& done
     log_.close_burst();
     if (auto added = log_.store().add_deletion(deletion); !added) return done(added.error());
     const auto queues = std::make_shared<queue_table::detached>(
-      contents->queues.detach_topic(deletion.topic.value, deletion.log_end));
+      contents->queues.detach_topic(deletion.topic.value, deletion.log_end, contents->log.begin()));
     on_worker([=] { return contents->queues.remove_files(*queues); },
               [=](const caf::error& problem) {
                 contents->queues.attach(*queues);

@@ -200,7 +200,7 @@ store_checkpoint_contents list_contents(const store_contents& contents) {
     const bool is_empty = units.min() == units.max();
     result.queues.push_back({queue->name, units.min(),
                              is_empty ? log_position{-1} : units.min_position(), units.max(),
-                             units.end_position()});
+                             end_in_log(*queue, contents.log.begin())});
     if (!newest || units.end_position() > newest->units.end_position()) newest = queue;
   }
   if (const auto last = newest ? newest->units.last() : std::nullopt) {

@@ -59,7 +59,8 @@ log_position dispatched_start(const store_contents& contents, const store_checkp
 /// Before anything is derived from the queues, those go whose deletion a crash has cut short.
 caf::expected<void> complete_deletions(store_contents& contents) {
   for (const auto& [topic, log_end] : contents.deletions.all().log_ends)
-    if (auto removed = contents.queues.remove_topic(topic, log_end); !removed) return removed;
+    if (auto removed = contents.queues.remove_topic(topic, log_end, contents.log.begin()); !removed)
+      return removed;
   return caf::unit;
 }
 

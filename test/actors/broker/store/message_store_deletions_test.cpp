@@ -41,4 +41,23 @@ TEST_CASE_FIXTURE(diverged_stores, "a truncated deletion does not cover the recr
   CHECK(former.bodies("orders", 0) == numbered(0, 2));
 }
 
+TEST_CASE("a queue without local messages keeps its offset, unless a later deletion covers it") {
+  const local_queue queue{{"orders"}, {0}};
+  copying_stage slave;
+  begin_copy how;
+  how.is_anew = true;
+  how.epochs = stage{}.store->extent().epochs;
+  how.begin = {8192};
+  how.queue_starts = {{queue, {33}, {}}};
+  how.deletions = {{queue.topic, {500}}};
+  REQUIRE(slave.store->begin_copy(how));
+  CHECK(slave.store->view()->bounds(queue).max.value == 33);
+  SUBCASE("after a crash") {}
+  SUBCASE("without its files") { REQUIRE(slave.directory.remove("consumequeue")); }
+  slave.open_copy();
+  CHECK(slave.store->view()->bounds(queue).max.value == 33);
+  REQUIRE(slave.store->copy_deletions({{queue.topic, how.begin}}));
+  CHECK(slave.store->view()->bounds(queue).max.value == 0);
+}
+
 } // namespace message_store_deletions_test

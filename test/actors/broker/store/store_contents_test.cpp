@@ -18,7 +18,7 @@ TEST_CASE("queue_table: readers do not wait while the disk removes a topic's fil
     ++removals;
     std::async(std::launch::async, [&] { return table.all(); }).wait(); // it needs the lock
   };
-  REQUIRE(table.remove_topic("orders", {0}));
+  REQUIRE(table.remove_topic("orders", {0}, {}));
   CHECK(removals == 3);
   CHECK_FALSE(table.has("orders"));
   CHECK(table.all().size() == 4);
