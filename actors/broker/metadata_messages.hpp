@@ -22,6 +22,7 @@ namespace cafmq {
 struct append_metadata {
   queue_offset first; ///< that the first of them must get
   std::vector<std::string> bodies;
+  bool has_grants = false; ///< consumers wait for them, so they may use the last space of the disk
 };
 
 /// Response: `send_receipt` with the status that a send would get whose record ends the log now.

@@ -14,8 +14,9 @@ namespace cafmq::consumers {
 
 namespace {
 
-/// Controllers replace a master that has lost its disk in less time, if they can.
-constexpr std::chrono::seconds failover_time{6};
+/// A disk can stay full, and the response may also renew locks, so it comes before a client's
+/// timeout.
+constexpr std::chrono::seconds disk_wait_max{2};
 /// Stopped slaves leave the in-sync set in less time.
 constexpr std::chrono::seconds grant_wait_max{12};
 constexpr std::chrono::milliseconds confirmation_interval{500};
@@ -80,21 +81,23 @@ void retry_grants(pointer self, const confirm_again& attempt) {
     return true;
   };
   const bool has_elections = self->state.pops.has_successor;
-  confirm_metadata how;
-  if (has_elections) how.patience = until_safe_from_elections;
-  request_confirmation(self, how).then(
-    [=](const send_receipt& receipt) {
-      if (!refusal_in(receipt) || !has_elections) return grant();
-      if (!retries_for(grant_wait_max))
-        fail(errc::system_busy, "a replica that lacks it could be elected");
-    },
-    [=](const caf::error& why) {
-      // A slave that acts for its master cannot write the log at all.
-      const auto& is_copy = self->state.parts.past.is_copy;
-      if (is_copy && is_copy() && !has_elections) return grant();
-      if (code_of(why) != errc::io_error) return fail(errc::outcome_unknown, sentence(why));
-      if (!retries_for(failover_time)) grant();
-    });
+  request_confirmation(self, {until_safe_from_elections})
+    .then(
+      [=](const send_receipt& receipt) {
+        if (!refusal_in(receipt) || !has_elections) return grant();
+        if (!retries_for(grant_wait_max))
+          fail(errc::system_busy, "a replica that lacks it could be elected");
+      },
+      [=](const caf::error& why) {
+        if (code_of(why) == errc::io_error) {
+          if (!retries_for(disk_wait_max)) fail(errc::system_busy, sentence(why));
+          return;
+        }
+        // A slave that acts for its master cannot write the log, and has the grants in its files.
+        const auto& is_copy = self->state.parts.past.is_copy;
+        if (is_copy && is_copy() && !has_elections) return grant();
+        fail(errc::outcome_unknown, sentence(why));
+      });
 }
 
 void abandon_waiters(pointer self) {

@@ -11,9 +11,8 @@ namespace cafmq::consumers {
 void await_stored(pointer self, log_waiter done);
 
 /// For locks, start positions and first pops: calls `done` when they are synced, and no replica can
-/// be elected without them. So that consumers continue, it also succeeds unconfirmed if there are
-/// no controllers, or if the disk is exhausted and no failover follows. Errors: system_busy, after
-/// a long wait; outcome_unknown, if this may no longer be the master.
+/// be elected without them. Errors: system_busy, after a long wait or if the disk takes no
+/// write; outcome_unknown, if this may no longer be the master.
 void await_grants(pointer self, log_waiter done);
 void retry_grants(pointer self, const confirm_again& attempt);
 

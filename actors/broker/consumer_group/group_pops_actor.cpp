@@ -87,9 +87,7 @@ void record_opened(pointer self, const topic_name& topic) {
         if (why) of->second.unsaved.record_again();
       }
     if (!why) return serve_pops(self, topic);
-    refuse_pops(self, topic,
-                make_error(errc::service_not_available,
-                           "this broker may no longer be the master; try again"));
+    refuse_pops(self, topic, make_error(errc::service_not_available, sentence(why)));
   });
 }
 

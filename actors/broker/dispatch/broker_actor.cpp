@@ -268,6 +268,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](const change_duty& wanted) { return take_duty(self, wanted); },
     [=](const take_metadata& request) { return take_copy(self, request); },
     [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },
+    [=](delay_locks delay) { self->state.groups->locks_from = self->clock().now() + delay.time; },
     [=](metadata_learned& learned) { learn(self, std::move(learned)); },
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
     [=](const retention_applied& done) { self->send(history_of(self->state), done); },

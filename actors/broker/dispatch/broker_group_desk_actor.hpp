@@ -57,6 +57,7 @@ struct group_desk {
   std::map<group_name, unsaved_settings> unsaved;
 
   std::map<group_name, std::map<topic_name, rate_meter>> send_backs;
+  caf::actor_clock::time_point locks_from{}; ///< as in `delay_locks`
 
   std::uint32_t priority_pops = 0;
   lag_monitor_handle lag_monitor; ///< null until somebody looks

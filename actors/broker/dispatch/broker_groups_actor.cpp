@@ -244,6 +244,10 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   if (settings_of(self->state, request.group) == nullptr)
     return no_group(self->state, request.group);
   if (!request.queues.empty()) note_ordered_consumer(self, request.group);
+  if (!request.queues.empty() && self->clock().now() < self->state.groups->locks_from)
+    return make_error(
+      errc::system_busy,
+      "this broker grants no locks until those of an absent replica have expired; try again");
   return to_group<locked_queues>(self, request);
 }
 

@@ -8,6 +8,7 @@
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
+#include "actors/broker/lock_delay.hpp"
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/producer_group_messages.hpp"
 #include "actors/broker/read_messages.hpp"
@@ -50,7 +51,7 @@ struct filters_due {
 
 using inbox = extended_handle<
   broker_handle, scheduled_page(list_scheduled), duty_changed(change_duty),
-  metadata_taken(take_metadata), void(merge_progress), void(watch_topics),
+  metadata_taken(take_metadata), void(merge_progress), void(delay_locks), void(watch_topics),
   void(topic_route_changed), send_receipt(deliver_due), transactions_checked(check_transactions),
   reign(force_master), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
   popped_settled(reclaim_popped), void(group_skipped), group_updated(configure_group),

@@ -89,7 +89,7 @@ private:
   metadata_log log_;
   metadata_cursor cursor_;
   bool is_leading_ = false;
-  bool is_exact_ = false; ///< never after a start, because no file has the owners of queues
+  bool is_exact_ = false; ///< never after a start, because no file has all owners of queues
   bool is_foreign_ = false;
   bool is_ahead_ = false;
   bool has_skipped_ = false; ///< the last replay met corrupt records, which may be repaired now

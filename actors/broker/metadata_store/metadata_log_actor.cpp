@@ -3,6 +3,7 @@
 
 #include "actors/broker/metadata_store/legacy/metadata_copying_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_state_actor.hpp"
+#include "actors/rules/confirmation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -30,8 +31,10 @@ void note_applied(pointer self, const metadata_entry& entry) {
     parts.checkpoints.note_changed(changed_file::topics);
   else if (std::holds_alternative<group_changes>(entry))
     parts.checkpoints.note_changed(changed_file::groups);
-  else if (!std::holds_alternative<save_owners>(entry) && !std::holds_alternative<log_expiry>(entry)
-           && !std::holds_alternative<cut_changes>(entry))
+  else if (std::holds_alternative<save_owners>(entry)
+             ? parts.history.is_ahead()
+             : !std::holds_alternative<log_expiry>(entry)
+                 && !std::holds_alternative<cut_changes>(entry))
     parts.checkpoints.note_changed(changed_file::offsets);
   if (parts.tables.take_offsets_to_save()) parts.checkpoints.note_changed(changed_file::offsets);
   entry_applied(self, entry);
@@ -57,10 +60,12 @@ void schedule_append(pointer self) {
 
 /// `then` hears whether the log has `more`. The tables must not change before it knows, so the
 /// actor takes no other message until the commit log has responded.
-void append(pointer self, const metadata_change& more, const std::function<void(bool)>& then) {
+void append(pointer self, const metadata_change& more, const std::function<void(bool)>& then,
+            bool has_grants = false) {
   auto& state = self->state;
   auto& history = state.parts.history;
-  if (state.is_appending) return state.next_appends.push_back([=] { append(self, more, then); });
+  if (state.is_appending)
+    return state.next_appends.push_back([=] { append(self, more, then, has_grants); });
   if (!history.is_leading()) return then(false);
   keep_epoch(self);
   if (more.empty() && (!history.is_append_due() || state.is_handing_over)) return then(true);
@@ -78,7 +83,9 @@ void append(pointer self, const metadata_change& more, const std::function<void(
     schedule_append(self);
   };
   state.is_appending = true;
-  self->request(writer_of(self), caf::infinite, append_metadata{records->first, records->bodies})
+  self
+    ->request(writer_of(self), caf::infinite,
+              append_metadata{records->first, records->bodies, has_grants})
     .await([=](const metadata_saved&) { finish(true); },
            [=](const caf::error& why) {
              log::debug("metadata-not-logged",
@@ -278,17 +285,29 @@ void refuse_early_followers(pointer self) {
 caf::result<send_receipt> confirm(pointer self, std::chrono::milliseconds patience) {
   if (!self->state.parts.history.has_log()) return send_receipt{};
   auto promise = self->make_response_promise<send_receipt>();
-  const auto ask_log = [=](const caf::error& problem) mutable {
-    const auto& history = self->state.parts.history;
-    // What the log lacks is in the files, whether the log can be synced or not.
-    if (problem && !history.is_ahead())
-      promise.deliver(make_error(errc::outcome_unknown,
-                                 "the change is made, but the disk fails: " + sentence(problem)));
-    else
-      promise.delegate(writer_of(self),
-                       confirm_log{history.is_ahead() || self->state.is_handing_over, patience});
+  const bool has_grants = patience == until_safe_from_elections;
+  // Later changes that a full disk keeps out of the log do not concern these grants.
+  const auto sync_and_ask = [=](bool is_logged) {
+    if (has_grants && !is_logged) self->state.parts.checkpoints.note_changed(changed_file::offsets);
+    after_flush(self, [=, response = promise](const caf::error& problem) mutable {
+      const bool is_in_files = !is_logged && self->state.parts.history.is_ahead();
+      if (problem && has_grants)
+        response.deliver(make_error(errc::io_error, sentence(problem)));
+      else if (problem && !is_in_files) // a definition is in its file whether the log syncs or not
+        response.deliver(make_error(
+          errc::outcome_unknown, "the change is made, but the disk fails: " + sentence(problem)));
+      else
+        response.delegate(writer_of(self),
+                          confirm_log{is_in_files || self->state.is_handing_over, patience});
+    });
   };
-  after_flush(self, ask_log);
+  if (has_grants)
+    append(
+      self, {},
+      [=](bool is_logged) { sync_and_ask(is_logged && !self->state.parts.history.is_ahead()); },
+      true);
+  else
+    sync_and_ask(false);
   return promise;
 }
 

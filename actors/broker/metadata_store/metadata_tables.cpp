@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/broker/metadata_store/saved_locks.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
@@ -32,6 +33,7 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
       offsets_others_(std::move(offsets.others)), log_epoch_(offsets.log_epoch),
       popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)),
       log_id_(std::move(offsets.log_id)), settings_{std::move(offsets.shared_settings)} {
+  owners_ = take_saved_locks(offsets_others_, offsets_version_);
   for (auto& [owner, queues] : offsets.offsets)
     offsets_[owner.group][owner.topic] = std::move(queues);
 }
@@ -293,6 +295,7 @@ std::string metadata_tables::offsets_text(wall_time_ms now) {
       if (const auto created = created_at(topic); created != 0)
         document.topics_created.emplace(topic, created);
     }
+  add_saved_locks(document, owners_);
   return write_offsets_json(document);
 }
 

@@ -17,8 +17,8 @@
 namespace cafmq {
 
 /// What a broker keeps in config/topics.json, consumerOffset.json and subscriptionGroup.json,
-/// between reading and writing them, and who has which queue, which is in no file. All offsets
-/// belong to the present lives of log and topics.
+/// between reading and writing them, and who has which queue, which is saved only with locks. All
+/// offsets belong to the present lives of log and topics.
 class metadata_tables {
 public:
   metadata_tables() = default;
@@ -70,7 +70,7 @@ public:
   };
   /// These parts of `other` take the place of those here.
   void take(metadata_tables other, parts taken);
-  /// What no file has: the expiry, the cuts, and the owners of queues.
+  /// What no file has: the expiry, the cuts, and the queue owners of groups without locks.
   void take_unfiled(const metadata_tables& logged);
 
   /// Merges; the last writer wins, unless it speaks of an earlier topic of that name. False when

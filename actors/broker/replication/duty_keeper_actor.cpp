@@ -65,6 +65,7 @@ void stand_in(pointer self) {
         log::info("slave-stands-in",
                   "the master is down; this slave serves its consumers until it is back");
         self->send(now.parts.commit_log, copies_advanced{everything, false});
+        delay_locks_of_master(self);
         change(self, broker_duty::acting);
       },
       [](const caf::error&) {});
@@ -104,7 +105,8 @@ void hear_master(pointer self, const follow_news& news) {
     self->send(state.parts.metadata_store, log_completed{});
     remember_master(self, state.parts.metadata_store, 0, news.address);
     state.is_lost = false;
-    state.follows = true;
+    if (!std::exchange(state.follows, true)) report_no_locks(self);
+    state.knows_locks = true;
     state.is_waited_for = news.is_waited_for;
     state.has_other_log = false;
     state.may_act = {};
@@ -122,6 +124,7 @@ void hear_master(pointer self, const follow_news& news) {
   }
   state.follows = false;
   if (news.is_own_fault) { // a full disk is no reason to take the master's consumers
+    state.knows_locks = false;
     state.is_lost = false;
     if (state.duty == broker_duty::acting) return_to_master(self);
     return;
@@ -150,6 +153,8 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
     return make_error(errc::invalid_parameter,
                       "this broker is not a slave of " + request.broker.value);
   const bool has_acted = state.duty == broker_duty::acting;
+  // While it grants no locks, its owners must not replace the master's.
+  const bool is_newer = has_acted && self->clock().now() >= state.locks_from;
   state.master = request.address;
   state.may_act = self->clock().now() + reunion_patience;
   state.lost_since = state.may_act;
@@ -159,7 +164,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
     make_request(self, self->state.parts.metadata_store, caf::infinite, get_all_progress{})
       .then(
         [=](const all_progress& progress) mutable {
-          promise.deliver(acting_ended{has_acted, progress.groups});
+          promise.deliver(acting_ended{is_newer, progress.groups});
         },
         [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
   };
@@ -173,6 +178,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
 void begin_slave(pointer self) {
   auto& state = self->state;
   self->send(state.parts.source, require_copies{0, copy_rule::none, {}, true});
+  look_for_own_locks(self);
   change(self, broker_duty::following);
 }
 
@@ -272,6 +278,7 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
     [=](const end_acting& request) { return end_standing_in(self, request); },
     [=](const return_groups& returned) {
       self->send(self->state.parts.host, merge_progress{returned.groups, false});
+      take_lock_report(self, returned);
       return groups_returned{};
     },
     [=](const master_told& told) { hear_name_server(self, told.address); },

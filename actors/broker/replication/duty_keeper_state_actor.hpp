@@ -62,6 +62,9 @@ struct keeper_state {
   bool is_waited_for = false; ///< as in `follow_news`
   bool has_other_log = false; ///< than its master; until it follows again
   time_point may_act{};       ///< not before: the master is just coming back
+  bool knows_locks = false;   ///< it has copied its master until it lost it
+  bool may_have_locks = true; ///< that it has granted itself
+  time_point locks_from{};    ///< as in `delay_locks`
 };
 
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), void(look_for_name_server),
@@ -70,6 +73,18 @@ using pointer = inbox::stateful_pointer<keeper_state>;
 
 /// `then` when the broker does it.
 void change(pointer self, broker_duty duty, std::function<void()> then = nullptr);
+
+// -- lock_delay_actor.cpp -------------------------------------------------------------------------
+
+/// A slave starts.
+void look_for_own_locks(pointer self);
+/// A slave is about to act.
+void delay_locks_of_master(pointer self);
+/// A master has asked its slaves, and is about to lead.
+void delay_locks_of_slaves(pointer self);
+/// A slave begins to follow. If it has granted no locks, it returns an empty list of groups.
+void report_no_locks(pointer self);
+void take_lock_report(pointer self, const return_groups& returned);
 
 // -- a master that starts -------------------------------------------------------------------------
 

@@ -60,7 +60,9 @@ void end_reunion(pointer self) {
   state.open_answers = state.slaves.size();
   if (state.slaves.empty()) return take_progress(self);
   auto close_one = [=] {
-    if (--self->state.open_answers == 0) take_progress(self);
+    if (--self->state.open_answers > 0) return;
+    delay_locks_of_slaves(self);
+    take_progress(self);
   };
   for (const auto& [member, address] : state.slaves)
     make_request(self, state.parts.connector, reunion_patience, connect_broker{address})

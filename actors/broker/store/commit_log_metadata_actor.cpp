@@ -18,8 +18,13 @@ caf::result<metadata_saved> commit_log_state::append_records(const append_metada
   follow_settings();
   if (!has_led || !may_store() || metadata_end() != records.first) return not_master();
   const auto time = record_time();
+  // Without elections that rely on the log, the metadata files keep the grants.
+  const bool is_urgent = records.has_grants && copies.rule() == copy_rule::all_copies;
+  const auto add = [&](const send_batch& batch) {
+    return is_urgent ? store().append_to_full_disk(batch, time) : store().append(batch, time);
+  };
   for (const auto& body : records.bodies)
-    if (const auto receipt = store().append(metadata_batch({0}, body, time), time); !receipt) {
+    if (const auto receipt = add(metadata_batch({0}, body, time)); !receipt) {
       append_failed(receipt.error());
       close_burst(); // an unfinished change counts for nothing
       return receipt.error();
@@ -34,7 +39,7 @@ caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& reque
   if (is_copy)
     return make_error(errc::outcome_unknown, "this broker is no longer the master; the change may "
                                              "or may not have reached its successor");
-  if (request.patience == until_safe_from_elections && copies.rule() != copy_rule::none) {
+  if (request.patience == until_safe_from_elections && copies.rule() == copy_rule::all_copies) {
     grants_end = store().end();
     if (const auto reason = store().refusal(); reason && request.lacks_change && may_store())
       return make_error(errc::io_error, *reason);

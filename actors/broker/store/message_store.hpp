@@ -118,6 +118,8 @@ public:
   /// not in the topic of those that wait, or belongs to a transaction; service_not_available, when
   /// a segment cannot be made.
   caf::expected<send_receipt> append(const send_batch& batch, wall_time_ms now);
+  /// The same, but it ignores the limits of disk use while any space is left.
+  caf::expected<send_receipt> append_to_full_disk(const send_batch& batch, wall_time_ms now);
   /// What an earlier attempt has stored of a batch; nullopt: nothing. Pre: no burst is open.
   std::optional<earlier_send> find_earlier(const send_batch& batch) const {
     return find_earlier_send(*contents_, batch);
@@ -304,6 +306,8 @@ private:
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
   log_position resumable_until(const cafmq::begin_copy& how) const;
   std::optional<std::string> copy_refusal() const;
+  bool has_space_left() const;
+  bool fits_full_disk(const log_piece& piece) const;
   void truncate_hidden(log_position end);
   void go_on_at(log_position end);
   void find_messages_end();
