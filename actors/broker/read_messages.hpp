@@ -69,16 +69,15 @@ struct granted {
 /// Also to the group: its waiting requests get an empty response, and their consumers ask again.
 struct read_policy_changed {};
 
-/// Response: `received_counts`, of the requests whose policy `is_counted`.
-struct get_received_counts {};
-struct received_counts {
-  message_counts messages;
+class published_lanes;
+/// Where a new reader counts the messages of requests whose policy `is_counted`.
+struct count_deliveries {
+  std::shared_ptr<published_lanes> lanes;
 };
 
 using group_reader_handle =
   typed_handle<pulled_messages(granted<pull_messages>), popped_messages(granted<pop_messages>),
-               popped_lite(granted<pop_lite>), void(read_policy_changed),
-               received_counts(get_received_counts)>;
+               popped_lite(granted<pop_lite>), void(read_policy_changed), void(count_deliveries)>;
 
 } // namespace cafmq
 
@@ -92,5 +91,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pull_messages>)
 CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_messages>)
 CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_lite>)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_policy_changed)
-CAFMQ_LOCAL_MESSAGE(cafmq::get_received_counts)
-CAFMQ_LOCAL_MESSAGE(cafmq::received_counts)
+CAFMQ_LOCAL_MESSAGE(cafmq::count_deliveries)

@@ -20,7 +20,6 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
-#include "actors/broker/dispatch/lane_report_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/client_software.hpp"
 #include "actors/support/audit_actor.hpp"
@@ -123,21 +122,6 @@ auto while_serving(pointer self, service wanted, caf::result<Reply> (*take)(poin
 
 caf::result<layout_report> report_layout(pointer self, const get_layout& request) {
   return self->state.layouts->report(request);
-}
-
-caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request) {
-  auto draft = self->state.lanes->draft_report(request);
-  if (draft.groups.empty()) return draft;
-  std::vector<group_reader_handle> readers;
-  readers.reserve(draft.groups.size());
-  for (const auto& one : draft.groups)
-    readers.push_back(reader_of(self, one.group));
-  // The first description through this actor starts the monitor.
-  const auto& monitor = self->state.groups->lag_monitor;
-  const auto describer = monitor ? caf::actor_cast<group_describer_handle>(monitor)
-                                 : caf::actor_cast<group_describer_handle>(self);
-  return self->delegate(
-    spawn_lane_report(self->system(), std::move(draft), describer, std::move(readers)), request);
 }
 
 caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {

@@ -48,16 +48,7 @@ private:
 lane_ports ports_for_lanes(pointer self) {
   return {.end_pulls = [=](const group_name& group,
                            const topic_name& topic) { end_pulls_in(self, topic, {}, {group}); },
-          .reader_of = [=](const group_name& group) { return reader_of(self, group); },
-          .send_backs =
-            [=](const group_name& group) {
-              message_counts sum;
-              const auto& all = self->state.groups->send_backs;
-              if (const auto found = all.find(group); found != all.end())
-                for (const auto& [topic, meter] : found->second)
-                  add_counts(sum, meter.counts(self->clock().now()));
-              return sum;
-            }};
+          .reader_of = [=](const group_name& group) { return reader_of(self, group); }};
 }
 
 layout_ports ports_for_layouts(pointer self) {

@@ -5,6 +5,8 @@
 #include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/lane_report_actor.hpp"
+#include "actors/rules/group_rules.hpp"
 #include "messages/message_type.hpp"
 
 namespace cafmq::front_door {
@@ -75,6 +77,17 @@ caf::result<encoded_lag_report> report_lag(pointer self, const get_lag& request)
 
 caf::result<lag_snapshot> snapshot_lag(pointer self, const get_lag_snapshot& request) {
   return self->delegate(running_lag_monitor(self), request);
+}
+
+caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request) {
+  const auto& lanes = *self->state.lanes;
+  lane_report draft;
+  if (const auto* settings = settings_of(self->state, request.group))
+    draft.rate_limit = rate_limit_of(*settings);
+  if (!lanes.has_lanes()) return draft;
+  return self->delegate(spawn_lane_report(self->system(), std::move(draft),
+                                          running_lag_monitor(self), lanes.published()),
+                        request);
 }
 
 caf::result<found_group_actor> find_group(pointer self, const find_group_actor& request) {

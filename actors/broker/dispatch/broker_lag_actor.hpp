@@ -13,6 +13,7 @@ caf::result<group_list> take_list(pointer self, const list_groups& request);
 caf::result<group_description> describe(pointer self, const describe_group& request);
 caf::result<encoded_lag_report> report_lag(pointer self, const get_lag& request);
 caf::result<lag_snapshot> snapshot_lag(pointer self, const get_lag_snapshot& request);
+caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request);
 caf::result<found_group_actor> find_group(pointer self, const find_group_actor& request);
 
 /// Consumer or producer groups of these names were created, changed or removed.

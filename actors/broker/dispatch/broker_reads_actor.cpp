@@ -257,6 +257,7 @@ group_reader_handle reader_of(pointer self, const group_name& group) {
   reader = broker.parts.make_group_reader(self->system(), broker.parts.home, key,
                                           caf::actor_cast<read_host_handle>(self));
   self->monitor(reader);
+  self->send(reader, count_deliveries{broker.lanes->published()});
   return reader;
 }
 

@@ -58,6 +58,8 @@ void note_send_backs(pointer self, const return_messages& returned) {
     const topic_name topic{std::string{is_first ? record.topic : origin}};
     if (open_topic(self->state, topic) == nullptr) return;
     self->state.groups->send_backs[returned.group][topic].add(1, now);
+    self->state.lanes->published()->update(returned.group,
+                                           [=](auto& one) { one.returned.add(1, now); });
   });
 }
 

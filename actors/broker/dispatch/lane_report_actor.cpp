@@ -18,8 +18,7 @@ namespace {
 
 /// `status` lives as long as `open`.
 void complete_status(lane_report_handle::pointer self, lane_status& status,
-                     const group_describer_handle& lag_monitor, const group_reader_handle& reader,
-                     const countdown& open) {
+                     const lag_monitor_handle& lag_monitor, const countdown& open) {
   make_request(self, lag_monitor, caf::infinite, describe_group{status.group})
     .then(
       [open, &status](const group_description& group) {
@@ -29,27 +28,22 @@ void complete_status(lane_report_handle::pointer self, lane_status& status,
         open.finish();
       },
       open);
-  make_request(self, reader, caf::infinite, get_received_counts{})
-    .then(
-      [open, &status](const received_counts& received) {
-        status.delivered = received.messages;
-        open.finish();
-      },
-      open);
 }
 
 lane_report_handle::behavior_type
 lane_report_actor(lane_report_handle::pointer self, const std::shared_ptr<lane_report>& report,
-                  const group_describer_handle& lag_monitor,
-                  const std::vector<group_reader_handle>& readers) {
+                  const lag_monitor_handle& lag_monitor,
+                  const std::shared_ptr<const published_lanes>& lanes) {
   make_safe(self);
-  return {[=](const describe_lanes&) -> caf::result<lane_report> {
+  return {[=](const describe_lanes& request) -> caf::result<lane_report> {
+    report->groups = lanes->rows(request.group, self->clock().now());
+    if (report->groups.empty()) return *report;
     auto promise = self->make_response_promise<lane_report>();
-    const countdown open{2 * readers.size(), [=](const caf::error& why) mutable {
+    const countdown open{report->groups.size(), [=](const caf::error& why) mutable {
                            why ? promise.deliver(why) : promise.deliver(*report);
                          }};
-    for (std::size_t i = 0; i < readers.size(); ++i)
-      complete_status(self, report->groups[i], lag_monitor, readers[i], open);
+    for (auto& status : report->groups)
+      complete_status(self, status, lag_monitor, open);
     return promise;
   }};
 }
@@ -57,10 +51,10 @@ lane_report_actor(lane_report_handle::pointer self, const std::shared_ptr<lane_r
 } // namespace
 
 lane_report_handle spawn_lane_report(caf::actor_system& system, lane_report draft,
-                                     const group_describer_handle& lag_monitor,
-                                     std::vector<group_reader_handle> readers) {
+                                     const lag_monitor_handle& lag_monitor,
+                                     std::shared_ptr<const published_lanes> lanes) {
   return system.spawn(lane_report_actor, std::make_shared<lane_report>(std::move(draft)),
-                      lag_monitor, std::move(readers));
+                      lag_monitor, std::move(lanes));
 }
 
 } // namespace cafmq

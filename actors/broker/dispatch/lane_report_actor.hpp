@@ -1,8 +1,9 @@
 #pragma once
 
-#include <vector>
+#include <memory>
 
-#include "actors/broker/read_messages.hpp"
+#include "actors/broker/lag_messages.hpp"
+#include "actors/broker/published_lanes.hpp"
 #include "messages/handles.hpp"
 
 namespace caf {
@@ -11,14 +12,12 @@ class actor_system;
 
 namespace cafmq {
 
-using group_describer_handle = typed_handle<group_description(describe_group)>;
 using lane_report_handle = typed_handle<lane_report(describe_lanes)>;
 
-/// Starts an actor that responds to one request with `draft`, plus the members, lag and counts of
-/// each group in it. So the requests for those do not pass through the broker's actor.
-/// `readers`: one for each group of the draft. The actor ends with its last handle.
+/// Starts an actor that responds to one request with `draft`, plus a row for each group. So the
+/// rows cost the broker's main loop nothing. The actor ends with its last handle.
 lane_report_handle spawn_lane_report(caf::actor_system& system, lane_report draft,
-                                     const group_describer_handle& lag_monitor,
-                                     std::vector<group_reader_handle> readers);
+                                     const lag_monitor_handle& lag_monitor,
+                                     std::shared_ptr<const published_lanes> lanes);
 
 } // namespace cafmq

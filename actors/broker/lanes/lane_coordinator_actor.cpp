@@ -8,46 +8,12 @@ namespace cafmq::lanes {
 
 namespace {
 
-lane_state state_of_lane(const lane_family& family, const group_name& lane) {
-  if (family.hands_over(lane)) return lane_state::handing_over;
-  if (family.lanes.at(lane).is_closed) return lane_state::closed;
-  return family.history.absent.contains(lane) ? lane_state::absent : lane_state::open;
-}
-
-/// Why an open lane gets less than its rule says. Empty: it does not.
-std::string mismatch_of(const lane_family& family, const group_name& lane) {
-  const auto& all = family.history.subscriptions;
-  const auto excluded = std::ranges::find_if(all, [&](const auto& one) {
-    return one.second.contains(lane) && one.second.at(lane).is_excluded;
-  });
-  if (excluded == all.end()) return {};
-  return "it gets nothing of topic " + excluded->first.value + "; give its consumers the "
-         + (family.unordered.contains(lane) ? "order and the " : "") + "subscription of group "
-         + family.parent.value;
-}
-
 bool may_split_order(const lane_families& families, const group_name& group) {
   const auto family = families.find(group);
   if (family == families.end() || !family->second->is_ordered) return false;
   const auto lane = family->second->lanes.find(group);
   return lane != family->second->lanes.end() && !lane->second.is_closed
          && splits_message_groups(lane->second.rule.filter);
-}
-
-lane_status status_in(pointer self, const lane_family& family, const group_name& group) {
-  lane_status result{family.parent, group};
-  const auto& known = state_of(self, family)->groups[group];
-  result.handed_over = known.handed_over;
-  result.problem = known.problem;
-  result.failed = self->ports.send_backs(group);
-  if (group == family.parent) return result;
-  const auto& lane = family.lanes.at(group);
-  result.state = state_of_lane(family, group);
-  result.filter = lane.rule.filter;
-  result.percent = lane.rule.percent;
-  result.absence_ms = lane.absence.count();
-  if (result.problem.empty() && !lane.is_closed) result.problem = mismatch_of(family, group);
-  return result;
 }
 
 } // namespace
@@ -85,6 +51,7 @@ std::set<group_name> lane_coordinator::refresh() {
   const auto before =
     std::exchange(self->families, families_in(self->broker.groups(), self->families));
   std::erase_if(self->states, [&](const auto& one) { return !self->families.contains(one.first); });
+  self->published->set_families(self->families);
   std::set<group_name> changed;
   for (const auto& [group, family] : before)
     if (family_of(group) != family) changed.insert(group);
@@ -177,7 +144,7 @@ caf::error lane_coordinator::check_deletion(const group_name& group) const {
     return make_error(errc::no_permission, "group " + group.value + " has the lane "
                                              + family->lanes.begin()->first.value
                                              + "; close and delete that first");
-  if (family->is_inactive(group) && lanes::state_of_lane(*family, group) == lane_state::closed) {
+  if (family->is_inactive(group) && state_of_lane(*family, group) == lane_state::closed) {
     const auto& seen = state_of(state_.get(), *family)->groups[group];
     if (!seen.keeps_retries) return {};
     return make_error(errc::no_permission,
@@ -201,20 +168,10 @@ bool lane_coordinator::is_handed_over(const group_name& group, const topic_name&
   return family && family->hands_over(group, topic);
 }
 
-lane_report lane_coordinator::draft_report(const describe_lanes& request) {
-  auto* const self = state_.get();
-  lane_report report;
-  if (const auto* settings = self->broker.settings_of(request.group))
-    report.rate_limit = rate_limit_of(*settings);
-  for (const auto& [group, family] : self->families) {
-    if (group != (request.group.value.empty() ? family->parent : request.group)
-        || family->lanes.empty())
-      continue;
-    report.groups.push_back(lanes::status_in(self, *family, family->parent));
-    for (const auto& [lane, definition] : family->lanes)
-      report.groups.push_back(lanes::status_in(self, *family, lane));
-  }
-  return report;
+bool lane_coordinator::has_lanes() const { return !state_->families.empty(); }
+
+const std::shared_ptr<published_lanes>& lane_coordinator::published() const {
+  return state_->published;
 }
 
 } // namespace cafmq

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "actors/broker/broker_context_actor.hpp"
+#include "actors/broker/published_lanes.hpp"
 #include "actors/broker/read_messages.hpp"
 
 namespace cafmq {
@@ -18,8 +19,6 @@ struct lane_ports {
   /// The group's waiting pulls in this topic get an empty response.
   std::function<void(const group_name&, const topic_name&)> end_pulls;
   std::function<group_reader_handle(const group_name&)> reader_of;
-  /// The messages that the group's consumers have returned for a retry.
-  std::function<message_counts(const group_name&)> send_backs;
 };
 
 /// A consumer of a family asks for messages.
@@ -74,8 +73,8 @@ public:
   /// Where the group's family can have unfinished messages from before these ends.
   std::vector<get_unfinished> holders_of(const get_unfinished& request) const;
 
-  /// Without what `spawn_lane_report` adds.
-  lane_report draft_report(const describe_lanes& request);
+  bool has_lanes() const;
+  const std::shared_ptr<published_lanes>& published() const;
 
 private:
   std::unique_ptr<lanes::coordinator_state> state_;

@@ -25,14 +25,16 @@ void move_to_retries(pointer self, const state_pointer& seen, const group_name& 
   const auto finish = [=](const caf::error& why) {
     auto& lane = seen->groups[pop.group];
     lane.handovers.erase(pop.topic);
-    if (why) lane.problem = "its handover is blocked: " + sentence(why);
+    if (why) self->published->set_problem(pop.group, "its handover is blocked: " + sentence(why));
   };
   const auto store = [=](const popped_messages& popped) {
     if (popped.count == 0) return finish({});
     const auto settle = [=, all = receipts_for(pop.group, popped)](const caf::error& why) {
       auto request = all;
       request.outcome = why ? pop_outcome::untried : pop_outcome::done;
-      if (!why) seen->groups[pop.group].handed_over += std::ssize(all.receipts);
+      if (!why)
+        self->published->update(pop.group,
+                                [&](auto& one) { one.handed_over += std::ssize(all.receipts); });
       self->broker.request(host, std::move(request))
         .then(
           [=](const popped_settled&) {
@@ -152,6 +154,8 @@ void hand_over_lanes(pointer self, const family_pointer& family, const group_des
         begin_move(self, *family, lane, topic, reader->second.filter);
     }
   }
+  for (const auto& [lane, definition] : family->lanes)
+    self->published->set_problem(lane, seen.groups[lane].problem);
   update_replays(self, *family, groups);
 }
 

@@ -29,7 +29,7 @@ void end_lane_round(pointer self, const round_pointer& round, const caf::error& 
   auto& seen = *round->seen;
   const auto& parent = round->family->parent;
   seen.has_round = false;
-  seen.groups[parent].problem = why ? "its lanes cannot be updated: " + sentence(why) : "";
+  self->published->set_problem(parent, why ? "its lanes cannot be updated: " + sentence(why) : "");
   if (!why && (!is_current(self, *round) || !seen.resets.empty())) apply_lanes(self, parent, {});
   if (seen.has_round) return;
   seen.resets.clear();
@@ -299,7 +299,10 @@ namespace cafmq {
 
 void lane_coordinator::tend() {
   auto* const self = state_.get();
-  if (self->broker.duty() == broker_duty::following) return self->states.clear();
+  if (self->broker.duty() == broker_duty::following) {
+    self->published->clear_activities();
+    return self->states.clear();
+  }
   for (const auto& [group, family] : self->families)
     if (group == family->parent) apply_lanes(self, group, {});
 }

@@ -6,7 +6,7 @@
 #include "actors/broker/lanes/lane_replay.hpp"
 #include "actors/rules/definition_rules.hpp"
 
-// lane_coordinator_actor.cpp has checks and reports, lane_reads_actor.cpp watches the reads,
+// lane_coordinator_actor.cpp has the checks, lane_reads_actor.cpp watches the reads,
 // lane_rounds_actor.cpp keeps the history, and lane_handover_actor.cpp empties inactive lanes.
 
 namespace cafmq::lanes {
@@ -19,13 +19,12 @@ struct family_state {
     std::optional<time_point> last_seen;   ///< a member or a request
     std::optional<time_point> last_active; ///< a lane's rule was in force
     std::set<topic_name> handovers;        ///< that are running
-    std::int64_t handed_over = 0;
     bool keeps_retries = false; ///< an inactive lane has some, which its parent would not read
     std::optional<time_point> last_read;
     std::optional<time_point> last_pull;
     std::set<topic_name> served; ///< it may have passed messages of these
     std::map<topic_name, subscription_watch> subscriptions; ///< of a lane
-    std::string problem;
+    std::string problem; ///< of its handover, as the last round found it
   };
   /// How the parent has read a topic last.
   struct reader {
@@ -51,6 +50,7 @@ struct coordinator_state {
   lane_families families{};
   std::map<group_name, state_pointer> states{}; ///< by parent
   std::set<group_name> unused{};                ///< they were examined, and are about to be lanes
+  std::shared_ptr<published_lanes> published = std::make_shared<published_lanes>();
 };
 
 using pointer = coordinator_state*;

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "actors/broker/granted_read_actor.hpp"
+#include "actors/broker/published_lanes.hpp"
 #include "actors/broker/reading/rate_limiter.hpp"
 #include "actors/support/hosted_actor.hpp"
-#include "actors/support/rate_meter.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
@@ -84,7 +84,7 @@ struct reader_state {
   read_host_handle broker;
   std::map<ticket, open_request> requests;
   ticket last_ticket = 0;
-  rate_meter received;
+  std::shared_ptr<published_lanes> lanes;
 
   rate_limiter limiter;
   std::int32_t limit = 0;
@@ -120,7 +120,8 @@ void pause(pointer self, ticket id, milliseconds time, std::function<void()> the
 void finish(pointer self, ticket id, const caf::expected<attempt_result>& result) {
   if (!result) return respond(self, id, result.error());
   if (self->state.requests.at(id).grant->policy.is_counted)
-    self->state.received.add(result->count, self->clock().now());
+    self->state.lanes->update(
+      self->state.group, [&](auto& one) { one.delivered.add(result->count, self->clock().now()); });
   pause(self, id, result->is_blocked ? blocked_pause : milliseconds{0}, [=] { respond(self, id); });
 }
 
@@ -327,9 +328,7 @@ inbox::behavior_type group_reader_actor(pointer self, const group_name& group,
       for (const auto id : self->state.limiter.take_all())
         respond(self, id);
     },
-    [=](get_received_counts) {
-      return received_counts{self->state.received.counts(self->clock().now())};
-    },
+    [=](const count_deliveries& in) { self->state.lanes = in.lanes; },
     [=](admission_due) { admit_waiting(self); },
     [=](demand_due) { exchange(self); },
     [=](pause_over due) { std::exchange(self->state.requests.at(due.id).after_pause, {})(); },
