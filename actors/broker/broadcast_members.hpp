@@ -1,5 +1,6 @@
 #pragma once
 
+#include <caf/actor_addr.hpp>
 #include <map>
 #include <set>
 #include <vector>
@@ -17,6 +18,9 @@ namespace cafmq {
 inline constexpr queue_id membership_queue{-1};
 /// The `cut_epoch` that removes such a row.
 inline constexpr std::int64_t membership_ended = -1;
+/// The `cut_epoch` of a member's row in a queue that was added after it had joined, until it has
+/// pulled from that queue's start.
+inline constexpr std::int64_t added_queue_unread = -2;
 
 /// The members of one group, running or not, with their topics.
 struct broadcast_members {
@@ -32,6 +36,24 @@ struct save_broadcast_member {
   client_id client;
   std::set<topic_name> topics{};
   std::vector<client_id> running{}; ///< all members of the group, sorted
+};
+
+/// To the metadata store: a remoting member pulls at a start that it has just chosen.
+/// Response: `broadcast_start_checked`.
+struct check_broadcast_start {
+  group_name group;
+  client_id client;
+  queue_position start;
+  caf::actor_addr session{}; ///< gets `group_moved` if the result turns out to be wrong
+};
+struct broadcast_start_checked {
+  bool skips_added_queue = false;
+};
+/// To the metadata store: this member reads the topic on a broker that had it first.
+struct add_broadcast_queues {
+  group_name group;
+  client_id client;
+  std::vector<queue_position> added{};
 };
 
 broadcast_members broadcast_members_in(const cut_changes& of_group);
@@ -52,6 +74,9 @@ struct broadcast_position {
 
 } // namespace cafmq
 
+CAFMQ_LOCAL_MESSAGE(cafmq::check_broadcast_start)
+CAFMQ_LOCAL_MESSAGE(cafmq::broadcast_start_checked)
+CAFMQ_LOCAL_MESSAGE(cafmq::add_broadcast_queues)
 CAFMQ_LOCAL_MESSAGE(cafmq::broadcast_members)
 CAFMQ_LOCAL_MESSAGE(cafmq::load_broadcast_members)
 CAFMQ_LOCAL_MESSAGE(cafmq::save_broadcast_member)

@@ -436,7 +436,8 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});
   if (clock_check_) caf::anon_send(clock_check_, begin_clock_check{broker_});
   if (config.cluster_sync_interval.count() > 0)
-    cluster_sync_ = spawn_cluster_sync(system, {config, broker_, ports.connector, counters});
+    cluster_sync_ =
+      spawn_cluster_sync(system, {config, broker_, ports.connector, counters, metadata_store_});
 }
 
 bool broker_assembly::stop(const end_one& end) {

@@ -123,7 +123,8 @@ void start_groups_of_peers(pointer self) {
                           {state.parts.config.broker_cluster_name},
                           one.broker,
                           link->second.handle,
-                          topics_added_later(state.own.topics, one.definitions.topics)},
+                          topics_added_later(state.own.topics, one.definitions.topics),
+                          state.parts.metadata_store},
                          [self, other = one.broker] { self->state.starting.erase(other); });
   }
 }

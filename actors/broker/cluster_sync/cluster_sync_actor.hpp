@@ -15,6 +15,7 @@ struct cluster_sync_parts {
   broker_handle broker;
   connector_handle connector;
   std::shared_ptr<broker_counters> counters; ///< gets the disagreements
+  metadata_store_handle metadata_store;
 };
 
 /// Starts the actor that compares a master with the other brokers of its cluster, and applies the

@@ -2,6 +2,7 @@
 
 #include <caf/event_based_actor.hpp>
 
+#include "actors/broker/broadcast_members.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/support/countdown.hpp"
@@ -40,6 +41,16 @@ void start_group(caf::event_based_actor* self, const broker_handle& host, const 
       fail);
 }
 
+void start_broadcasters(caf::event_based_actor* self, const group_start_job& job,
+                        const group_summary& group) {
+  const auto store = caf::actor_cast<typed_handle<void(add_broadcast_queues)>>(job.metadata_store);
+  for (const auto& read : group.subscriptions)
+    if (const auto* topic = topic_among(job.topics, read.topic))
+      for (const auto& client : group.clients)
+        self->anon_send(store,
+                        add_broadcast_queues{group.group, client, added_queues(nullptr, *topic)});
+}
+
 void start_groups(caf::event_based_actor* self, const group_start_job& job, const group_list& list,
                   const std::function<void()>& done) {
   update_topic mark;
@@ -55,6 +66,7 @@ void start_groups(caf::event_based_actor* self, const group_start_job& job, cons
     for (const auto& read : group.topics)
       if (const auto* topic = topic_among(job.topics, read.topic))
         std::ranges::move(added_queues(nullptr, *topic), std::back_inserter(starts));
+    if (group.model == message_model::broadcasting) start_broadcasters(self, job, group);
     if (starts.empty() || !group.consumers || group.model == message_model::broadcasting)
       open.finish();
     else

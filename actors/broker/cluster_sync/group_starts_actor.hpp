@@ -14,6 +14,7 @@ struct group_start_job {
   broker_name other;
   broker_handle other_master;
   std::vector<topic_config> topics; ///< as `topics_added_later` gives them
+  metadata_store_handle metadata_store;
 };
 
 /// Gives the groups that read these topics on the other broker offset 0 here, once for each topic.

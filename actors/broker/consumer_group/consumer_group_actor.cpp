@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/broker/broadcast_members.hpp"
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
 #include "actors/broker/consumer_group/group_lane_actor.hpp"
@@ -20,6 +21,7 @@
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/rules/client_cut_off.hpp"
 #include "actors/rules/heartbeat.hpp"
+#include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/names.hpp"
@@ -185,9 +187,33 @@ void take_from_slow_owners(pointer self) {
   watch_deadline(self);
 }
 
+/// A broadcasting member reads a queue from its start if that was added after it had joined.
+caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member& who,
+                                                const claim_queue& wanted) {
+  using checker = typed_handle<broadcast_start_checked(check_broadcast_start)>;
+  const auto& parts = self->state.parts;
+  const auto session = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto promise = self->make_response_promise<queue_claimed>();
+  auto respond = [=](const broadcast_start_checked& checked) mutable {
+    if (!promise.pending()) return;
+    const auto claimed = checked.skips_added_queue
+                           ? caf::expected<queue_claimed>{queue_claimed{true, {0}}}
+                           : self->state.machine.claim(who, wanted, self->clock().now());
+    claimed ? promise.deliver(*claimed) : promise.deliver(claimed.error());
+    apply_effects(self);
+  };
+  if (wanted.from.value <= 0) respond({}); // nothing is skipped, so it need not wait for the store
+  make_request(self, caf::actor_cast<checker>(parts.metadata_store), caf::infinite,
+               check_broadcast_start{parts.group, who.client, {wanted.queue, wanted.from}, session})
+    .then(respond, [=](const caf::error&) mutable { respond({}); });
+  return promise;
+}
+
 caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   auto& machine = self->state.machine;
   const auto who = hear(self, wanted.client);
+  if (wanted.is_start && machine.membership().model() == message_model::broadcasting)
+    return take_broadcast_start(self, who, wanted);
   const auto claimed = machine.claim(who, wanted, self->clock().now());
   apply_effects(self);
   watch_deadline(self);

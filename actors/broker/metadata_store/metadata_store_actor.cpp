@@ -17,6 +17,7 @@ using namespace metadata_store;
 
 caf::result<metadata_saved> save_topic_table(pointer self, const topic_changes& changes) {
   auto promise = self->make_response_promise<metadata_saved>();
+  note_added_queues(self, changes);
   define(self, changes, [=](const caf::error& problem) {
     problem ? answer(promise, problem) : await_topics(self, promise);
   });
@@ -194,6 +195,9 @@ void complete_log(pointer self) {
 void take_tick(pointer self) {
   auto& parts = self->state.parts;
   self->state.light_offsets.reset();
+  std::erase_if(self->state.broadcast_starts, [](const auto& one) {
+    return !caf::actor_cast<caf::strong_actor_ptr>(one.session);
+  });
   parts.history.watch_damage();
   catch_up(self); // the log may have been repaired
   flush(self);
@@ -254,6 +258,8 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const save_checked_reader& checked) { save_reader(self, checked.reader); },
     [=](const save_broadcast_member& joined) { save_broadcaster(self, joined); },
     [=](const load_broadcast_members& query) { return broadcasters_of(self, query.group); },
+    [=](const check_broadcast_start& request) { return check_start(self, request); },
+    [=](const add_broadcast_queues& request) { note_added_queues(self, request); },
     [=](append_epoch_record) { mark_epoch(self); },
     [=](const change_metadata_role& wanted) { return take_role(self, wanted.role); },
     [=](const save_topic_changes& request) { return save_topic_table(self, request.changes); },

@@ -44,7 +44,8 @@ using inbox =
                   offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
                   void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
                   metadata_saved(save_site_role), void(save_broadcast_member),
-                  broadcast_members(load_broadcast_members)>;
+                  broadcast_members(load_broadcast_members),
+                  broadcast_start_checked(check_broadcast_start), void(add_broadcast_queues)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
@@ -59,6 +60,7 @@ struct metadata_store_state {
   copy_state copies;
   /// Of all light groups; counted again at most once in a flush interval.
   std::optional<std::size_t> light_offsets;
+  std::deque<check_broadcast_start> broadcast_starts; ///< behind offset 0, in new topics
 
   metadata_role role = metadata_role::following;
   metadata_listener_handle listener; ///< the broker; null until it has named the role
@@ -114,6 +116,13 @@ metadata_role_changed take_role(pointer self, metadata_role role);
 caf::result<log_description> describe(pointer self, const describe_log& request);
 void refuse_early_followers(pointer self);
 caf::result<send_receipt> confirm(pointer self, std::chrono::milliseconds patience);
+
+// -- broadcast_starts_actor.cpp -------------------------------------------------------------------
+
+/// Call it before the changes are applied.
+void note_added_queues(pointer self, const topic_changes& changes);
+void note_added_queues(pointer self, const add_broadcast_queues& request);
+broadcast_start_checked check_start(pointer self, const check_broadcast_start& request);
 
 // -- checkpoint_writer_actor.cpp ------------------------------------------------------------------
 

@@ -12,10 +12,11 @@ public class Broadcaster {
     DefaultMQPushConsumer consumer = new DefaultMQPushConsumer("caches");
     consumer.setNamesrvAddr(args[0]);
     consumer.setMessageModel(MessageModel.BROADCASTING);
-    consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+    consumer.setConsumeFromWhere(ConsumeFromWhere.valueOf(args[1]));
+    consumer.setPollNameServerInterval(1000);
     consumer.subscribe("prices", "*");
     consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
-      System.out.println("received");
+      System.out.println("received " + new String(messages.get(0).getBody()));
       released.join();
       return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
     });
