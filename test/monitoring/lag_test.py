@@ -44,11 +44,44 @@ def test_all_observers_agree_on_a_filtered_backlog(cluster):
     for code in (GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS):
         assert b'"brokerOffset":20001,"consumerOffset":1,' in remoting.ask(broker_port(node), code, consumerGroup="billing")[1]
     remoting.must(broker_port(node), UPDATE_GROUP, {"groupName": "billing", "attributes": {"+progress.filtered": "true"}})
-    assert b'"brokerOffset":3001,"consumerOffset":1,' in remoting.ask(broker_port(node), GET_CONSUME_STATS, consumerGroup="billing")[1]
+    for code in (GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS):
+        assert b'"brokerOffset":3001,"consumerOffset":1,' in remoting.ask(broker_port(node), code, consumerGroup="billing")[1]
     wait_for(lambda: abs(cluster.ask("group show audit")[0]["lag"] - 3000) < 200, "an estimate near the truth")
     assert "lag ~" in cluster.cafmq("group show audit")
     bound = re.search(r"up to ([\d,]+) unread", cluster.run("group delete audit").stderr)
     assert int(bound[1].replace(",", "")) > 3200
+
+
+def test_apaches_tools_get_a_dropped_topic_only_by_its_name(cluster):
+    port = broker_port(cluster.standalone())
+    for topic in ("old", "new"):
+        cluster.run(f"topic create {topic} --queues 1")
+        cluster.run(f"produce {topic} --count 6")
+    cluster.run("consume old --group billing --from first --count 1")
+    backlog = b'"topic":"old"}:{"brokerOffset":6,"consumerOffset":1,'
+    assert backlog in remoting.ask(port, GET_CONSUME_STATS, consumerGroup="billing")[1]
+    start_consumer(cluster, "new", "billing")
+    for code in (GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS):
+        body = remoting.ask(port, code, consumerGroup="billing")[1]
+        assert b'"new"' in body
+        assert b'"old"' not in body
+    assert backlog in remoting.ask(port, GET_CONSUME_STATS, consumerGroup="billing", topic="old")[1]
+
+
+def test_the_offset_of_a_popping_lane_passes_no_unread_message(cluster):
+    port = broker_port(cluster.standalone())
+    cluster.run("topic create orders --queues 1")
+    cluster.run("group set billing")
+    cluster.run("group lane create billing canary --filter", "TAGS = 'test'")
+    for group, tag in {"billing": "real", "canary": "test"}.items():
+        cluster.run(f"produce orders --count 1 --tag {tag}")
+        start_consumer(cluster, "orders", group, "--pop")
+    cluster.run("group set canary --consuming off")
+    cluster.run("produce orders --count 5 --tag test")
+    cluster.run("produce orders --count 50 --tag real")
+    wait_for(lambda: cluster.ask("group show canary")[0]["lag"] == 5, "the lane's lag")
+    for code in (GET_CONSUME_STATS, GET_BROKER_CONSUME_STATS):
+        assert b'"brokerOffset":57,"consumerOffset":2,' in remoting.ask(port, code, consumerGroup="canary")[1].split(b'"canary":')[-1]
 
 
 @pytest.mark.parametrize("credential", ["certificate", "password"])

@@ -59,9 +59,29 @@ void add_idle_queues(group_description& group, const topic_name& topic, const to
 /// Tools subtract two offsets. A group can ask for its lag as their difference.
 void filter_progress(group_description& group, const group_settings& settings) {
   const auto wanted = settings.attributes.find(filtered_progress_attribute);
-  if (wanted == settings.attributes.end() || wanted->second != "true") return;
+  const bool is_wanted = wanted != settings.attributes.end() && wanted->second == "true";
+  const auto history = decode_lane_history(settings.lane_history);
+  const bool has_lanes = lane_in(settings) || !history.rules.empty() || !history.topics.empty();
   for (auto& one : group.queues)
-    one.max.value -= std::exchange(one.excluded, 0);
+    if (is_wanted)
+      one.max.value -= std::exchange(one.excluded, 0);
+    else if (has_lanes && one.max - one.first_ready() > one.excluded)
+      one.excluded = 0; // those of other lanes may lie behind its unread messages
+}
+
+/// Tools add up the differences of all topics, so they do not get the backlog of one that no member
+/// subscribes to.
+void omit_dropped_topics(group_description& group) {
+  const auto& subscribed = group.summary.subscriptions;
+  if (group.members.empty()) return;
+  std::set<topic_name> dropped;
+  for (const auto& one : group.queues)
+    if (one.excluded > 0 && !is_retry_topic(one.queue.topic)
+        && std::ranges::count(subscribed, one.queue.topic, &subscription::topic) == 0)
+      dropped.insert(one.queue.topic);
+  for (const auto& one : group.queues)
+    if (one.lag() > one.excluded || !one.owner.value.empty()) dropped.erase(one.queue.topic);
+  std::erase_if(group.queues, [&](const auto& one) { return dropped.contains(one.queue.topic); });
 }
 
 /// A tool tracks a message by the offsets of the topic's groups, and compares only their tags. So
@@ -149,6 +169,7 @@ void show_progress(session_pointer self, const command& request, const request_c
   const auto named = topics_named_in(fields);
   if (fields.problem()) return refuse(self, to, fields.problem());
   const broker_name broker{self->state.parts->facts.broker};
+  const bool needs_all_offsets = request.is_from_cafmq; // as `cafmq migrate` does
   const auto show = [=](const group_description& found) {
     const auto all = std::make_shared<group_description>(found);
     const auto respond_with = [=](const group_settings& settings) {
@@ -162,7 +183,8 @@ void show_progress(session_pointer self, const command& request, const request_c
     };
     auto topics = named;
     if (named.empty()) {
-      for (const auto& one : found.queues)
+      if (!needs_all_offsets) omit_dropped_topics(*all);
+      for (const auto& one : all->queues)
         topics.insert(one.queue.topic);
     } else {
       std::erase_if(all->queues, [&](const auto& one) { return !named.contains(one.queue.topic); });
@@ -251,9 +273,20 @@ void show_all_progress(session_pointer self, const command&, const request_conte
     std::vector<group_description> found;
     for (const auto& one : all.groups)
       if (one->group.summary.consumers && one->details.accuracy != lag_accuracy::unknown)
-        found.push_back(one->group);
-    const auto& facts = self->state.parts->facts;
-    answer(self, to, {}, remoting::lags_body(found, facts.broker, facts.broker));
+        omit_dropped_topics(found.emplace_back(one->group));
+    const auto respond = [=](const group_settings_table& settings) {
+      auto shown = found;
+      for (auto& one : shown)
+        if (const auto own = settings.groups.find(one.summary.group); own != settings.groups.end())
+          filter_progress(one, own->second);
+      const auto& facts = self->state.parts->facts;
+      answer(self, to, {}, remoting::lags_body(shown, facts.broker, facts.broker));
+    };
+    const auto excludes = [](const group_description& group) {
+      return std::ranges::any_of(group.queues, [](const auto& one) { return one.excluded > 0; });
+    };
+    if (std::ranges::none_of(found, excludes)) return respond({});
+    self->state.broker.all_settings(to.who, respond, refusal{self, to});
   };
   self->state.broker.inspect_lag(to.who, show, [=](const caf::error& why) {
     if (cafmq::code_of(why) != errc::is_slave) return refuse(self, to, why);
