@@ -71,12 +71,30 @@ std::string queue_difference(const shared_view& view, store_directory& disk,
   return view->damage().empty() ? difference : std::string{};
 }
 
-/// Only the master's log can say that a message has expired.
-std::string expiry_difference(const store_view& own, const store_view& master, const story& of) {
-  for (const auto& queue : master.queues()) {
+/// Up to where any master has logged the deletion of segments.
+log_position logged_expiry(const metadata_log& records) {
+  log_position result{};
+  change_reader reader{records, {0}};
+  while (const auto change = reader.next())
+    for (const auto& entry : change->entries)
+      if (const auto* expiry = std::get_if<log_expiry>(&entry))
+        result = std::max(result, expiry->begin);
+  return result;
+}
+
+/// Only the master's log can say that a message has expired. A master that copied a segment late
+/// keeps it longer than its predecessor did, because a segment's age is that of the local file.
+std::string expiry_difference(const store_view& own, const shared_view& master, const story& of) {
+  const auto begin = master->extent().begin, expired = logged_expiry(metadata_log_of(master, 0));
+  for (const auto& queue : master->queues()) {
     if (outlives_segments(queue.topic) || is_compacted(of, queue.topic.value)) continue;
-    if (const auto first = master.offsets(queue).min;
-        master.read_body(queue, first) && !own.read_body(queue, first))
+    auto first = master->offsets(queue).min;
+    auto served = master->read_body(queue, first);
+    while (served && begin <= served->first && served->first < expired) {
+      first = first + 1;
+      served = master->read_body(queue, first);
+    }
+    if (served && !own.read_body(queue, first))
       return "it has deleted " + offset_name(queue, first) + ", which has not expired";
   }
   return {};
@@ -134,7 +152,7 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
       difference = metadata_difference(cluster, replica);
     }
     if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
-      difference = expiry_difference(*view, *cluster.stored(master), of);
+      difference = expiry_difference(*view, cluster.stored(master), of);
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
   }
 }
