@@ -30,8 +30,9 @@ public:
   }
 
   story generate() {
-
     std::erase_if(story_.steps, [](const step& one) { return !may_stay(one); });
+    for (const auto& broker : broker_names(story_))
+      start_with_a_master(broker);
     for (const auto& broker : broker_names(story_))
       for (auto number = random_.one_of({2, 2, 3}); number > 0; --number)
         story_.brokers.push_back(
@@ -56,6 +57,17 @@ private:
   void add(step what) { story_.steps.push_back(std::move(what)); }
   milliseconds some_time() {
     return milliseconds{random_.between(1, random_.one_of({300, 4'000}))};
+  }
+
+  /// A start whose fault was removed makes a replica join late, and learners cannot begin alone.
+  void start_with_a_master(const std::string& broker) {
+    const auto is_there = [&](const auto* one) { return is_there_at_first(story_, one->name); };
+    for (auto one = story_.steps.begin();
+         one != story_.steps.end() && std::ranges::none_of(members_of(story_, broker), is_there);)
+      if (one->what == deed::start && std::erase(one->who, broker) > 0 && one->who.empty())
+        one = story_.steps.erase(one);
+      else
+        ++one;
   }
 
   /// Mostly soon after a step that spans several records or broker names.

@@ -30,6 +30,10 @@ TEST_CASE("long scenarios: they are valid, survive their file, and draw each ope
         == static_cast<int>(deed::revert_file) - static_cast<int>(deed::skip) + 1);
 }
 
+TEST_CASE("site scenarios: the faults that are removed leave a replica that runs at the start") {
+  CHECK(is_there_at_first(invent_sites(3'100'290), "broker-a"));
+}
+
 TEST_CASE("long scenarios: small seeds stay short, and new seeds draw both families") {
   int long_ones = 0;
   for (std::uint64_t seed = 1; seed <= 7; ++seed) {
