@@ -286,6 +286,9 @@ void stop(pointer self, caf::error why) {
   refuse_pops(self, self->state.pops.lite.topic,
               make_error(errc::service_not_available,
                          "group " + self->state.parts.group.value + " has stopped on this broker"));
+  // A client's pop has a timeout, but the broker would wait for its own for ever.
+  for (auto& [topic, waiting] : self->state.pops.waiting)
+    end_pops_if(waiting, [](const auto& one) { return one.wanted.is_handover; });
   end_round(self);
   self->state.parts = {}; // the host holds this actor
   self->state.grants.clear();
