@@ -78,6 +78,17 @@ constexpr std::array conflict_rows{
   feature_conflict{"A FIFO topic with a broker that is started again after its removal",
                    "Groups that had not consumed its messages get them after newer ones",
                    "Start it with an empty store"},
+  feature_conflict{"A lane of ordered consumers with a filter that splits a message group",
+                   "The lane and its parent get that message group in no common order",
+                   "Filter only by properties that all its messages share"},
+  feature_conflict{
+    "Several broadcasting members of one group on one machine, with CafMQ's client",
+    "They can swap offset files at a restart, so one skips what only the other has consumed",
+    "Give each its own `client.instanceName`"},
+  feature_conflict{
+    "Tiered storage with a standby that is cut off until the disk exceeds `diskMaxUsedSpaceRatio`",
+    "Uncopied segments leave the disk, so after a forced move they cannot be resent",
+    "Size the disks for the longest cut"},
 };
 
 } // namespace
