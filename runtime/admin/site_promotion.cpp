@@ -194,6 +194,17 @@ private:
     return std::nullopt;
   }
 
+  /// The standby's name servers know only broker names with a learner, and may be the only ones
+  /// that were asked. Controllers also list retired names, and those of other clusters.
+  bool is_unlisted(const reign& current, const site_replica& listed) const {
+    if (std::ranges::count(sites_.own, current.broker, &site_replica::broker) > 0) return false;
+    const auto status = [&](const std::string& address) {
+      return ask_at<broker_status, broker_handle>(address, get_broker_status{});
+    };
+    const auto found = status(current.address), known = status(listed.address);
+    return found && known && found->broker == current.broker && found->cluster == known->cluster;
+  }
+
   /// A handover needs each replica that could be elected in the master's place.
   void check_active_site() const {
     const auto stop = [](const std::string& why) {
@@ -207,6 +218,10 @@ private:
     const auto leader = leader_for(*master);
     if (!leader) return stop("the controllers of site " + master->site + " have no leader");
     for (const auto& current : leader->reigns) {
+      if (is_unlisted(current, *master))
+        refuse(errc::service_not_available,
+               "nothing was changed, because " + current.broker.value
+                 + " cannot move: none of its replicas runs in this site");
       if (master_in(sites_.other, current.broker) == nullptr) continue;
       for (const auto id : current.in_sync)
         if (std::ranges::none_of(sites_.other, [&](const site_replica& one) {
