@@ -45,6 +45,8 @@ struct claim_queue {
   bool is_start = false; ///< `from` is 0, or the broker has just named it as a place to begin
   bool is_push = true;
   std::int64_t log_epoch = 0; ///< in which its previous pull has ended at `from`; 0: none has
+  /// It is carried, and not a program's choice or a start: an earlier pull must have ended there.
+  bool is_resumed = false;
 };
 struct queue_claimed {
   bool is_granted = false;            ///< false: ask again

@@ -48,6 +48,7 @@ void client_queues::forget(const group_name& group) {
   std::erase_if(used_, [&](const auto& one) { return one.first.first == group; });
   std::erase_if(pulled_, [&](const auto& one) { return one.first.first == group; });
   std::erase_if(fetched_, [&](const auto& one) { return one.first.first == group; });
+  std::erase_if(located_, [&](const auto& one) { return one.first == group; });
   std::erase_if(rewound_, [&](const auto& one) { return one.first == group; });
   std::erase_if(unchecked_, [&](const auto& one) { return one.first.first == group; });
 }
@@ -102,6 +103,15 @@ client_queues::origin client_queues::note_origin(const group_name& group, const 
   const bool is_start = from.value <= 0 || (fetched != fetched_.end() && fetched->second == from)
                         || (offered != offered_.end() && offered->second == from);
   return unchecked_[place] = is_start ? origin::start : origin::carried;
+}
+
+bool client_queues::resumes(const group_name& group, const queue_position& from, bool is_offered) {
+  const group_queue place{group, from.queue};
+  const auto fetched = fetched_.find(place);
+  const bool is_start = is_offered || from.offset.value <= 0
+                        || (fetched != fetched_.end() && fetched->second == from.offset);
+  if (is_start && located_.size() < client_topics_max) located_.insert(place);
+  return !is_start && !located_.contains(place);
 }
 
 queue_position client_queues::with_generation(const group_name& group,

@@ -45,6 +45,7 @@ public:
   /// count.
   void move(const group_name& group, const queue_position& to) {
     moved_[{group, to.queue}] = to.offset;
+    located_.emplace(group, to.queue);
   }
   /// A broadcasting client is told once: it may go on where its own file says.
   void end_move(const group_name& group, const local_queue& queue) { moved_.erase({group, queue}); }
@@ -94,6 +95,9 @@ public:
   };
   /// The client pulls from there. The result holds for later pulls too, until `granted`.
   origin note_origin(const group_name& group, const local_queue& queue, queue_offset from);
+  /// The client pulls from there. False from the first pull on that begins at a place that it was
+  /// told. `is_offered`: by any session, because a client may ask on the VIP channel.
+  bool resumes(const group_name& group, const queue_position& from, bool is_offered);
   /// What the client commits, with the topic generation that it has pulled from last.
   queue_position with_generation(const group_name& group, queue_position committed) const;
 
@@ -112,6 +116,7 @@ private:
   std::map<group_queue, origin> unchecked_;
   std::map<group_queue, queue_offset> fetched_;
   std::set<group_queue> rewound_;
+  std::set<group_queue> located_;
   std::set<local_queue> sought_;
 };
 

@@ -13,6 +13,7 @@
 
 #include "actors/rules/client_software.hpp"
 #include "messages/ids.hpp"
+#include "messages/message.hpp"
 
 namespace cafmq::gateway {
 
@@ -108,12 +109,25 @@ public:
     return {};
   }
 
+  /// Some client was told this end of a queue or offset of a time. The oldest offers make room.
+  void offer(const local_queue& queue, queue_offset start) {
+    const std::lock_guard lock{mutex_};
+    if (offered_.size() >= announced_max) offered_earlier_ = std::exchange(offered_, {});
+    offered_.emplace(queue, start);
+  }
+
+  bool was_offered(const local_queue& queue, queue_offset start) const {
+    const std::lock_guard lock{mutex_};
+    return offered_.contains({queue, start}) || offered_earlier_.contains({queue, start});
+  }
+
   locked_entries all() const { return locked_entries{*this}; }
 
 private:
   mutable std::mutex mutex_;
   std::map<client_id, entry> clients_;
   std::map<client_id, client_software> announced_, announced_earlier_;
+  std::set<std::pair<local_queue, queue_offset>> offered_, offered_earlier_;
 };
 
 } // namespace cafmq::gateway

@@ -68,7 +68,54 @@ void carried_positions::save(const checked_reader& reader) {
   if (table_.apply({{}, {reader}})) facts_.cuts.save(reader);
 }
 
+checked_reader carried_positions::group_entry(const local_queue& queue) const {
+  return {group_, queue, {"any member"}, true, facts_.past.epoch()};
+}
+
+std::optional<queue_offset> carried_positions::served_end(const local_queue& queue) const {
+  const auto& past = facts_.past;
+  if (is_tools_group(group_) || planted(bug::trust_carried_offsets) || !past.first_rewritten
+      || (past.is_copy && past.is_copy()))
+    return std::nullopt;
+  const auto now = group_entry(queue);
+  const auto* known = table_.find(now);
+  // Without an entry, a master of an earlier release may have served it.
+  const auto epoch = known != nullptr ? known->cut_epoch : now.cut_epoch - 1;
+  if (epoch < 0 || epoch >= now.cut_epoch) return std::nullopt;
+  return epoch == 0 ? queue_offset{} : past.settle(queue, {INT64_MAX}, epoch);
+}
+
+/// It is not logged, because one client must not send other groups back.
+void carried_positions::infer_cut() { table_.apply({{{facts_.past.epoch(), facts_.clock()}}}); }
+
+void carried_positions::note_served(const local_queue& queue) {
+  if (served_end(queue)) save(group_entry(queue));
+}
+
 queue_offset carried_positions::check_claim(const claim_queue& wanted, queue_offset stored) {
+  auto trusted = stored;
+  if (const auto before = before_unchecked_.find(wanted.queue); before != before_unchecked_.end())
+    trusted = std::min(stored, before->second);
+  const bool is_ahead = wanted.is_resumed && wanted.from > trusted;
+  const bool has_commit = wanted.is_push && trusted != no_offset;
+  const auto end = served_end(wanted.queue);
+  const bool is_unserved = is_ahead && end && wanted.from > *end;
+  if (is_unserved) infer_cut();
+  const auto resume_at = check_events(wanted, stored);
+  if (is_unserved) {
+    const auto limit = has_commit ? trusted : std::max(trusted, *end);
+    return resume_at == no_offset ? limit : std::min(resume_at, limit);
+  }
+  if (resume_at != no_offset) return resume_at;
+  // What another member has pulled says nothing about this position.
+  const auto last = last_readers_.try_emplace(wanted.queue, wanted.client).first;
+  if (is_ahead && has_commit && last->second != wanted.client) return trusted;
+  last->second = wanted.client;
+  note_served(wanted.queue);
+  return no_offset;
+}
+
+queue_offset carried_positions::check_events(const claim_queue& wanted, queue_offset stored) {
   const auto reader = current(wanted.queue, wanted.client, false);
   // A group that commits nothing keeps one position elsewhere, whichever process reads it.
   const auto events = missed(reader, stored == no_offset && !wanted.is_push ? table_.find(reader)
@@ -98,10 +145,15 @@ queue_offset carried_positions::check_broadcast_claim(const claim_queue& wanted)
       && own_entry(reader) == nullptr)
     save({group_, wanted.queue, wanted.client, true, 0, reader.deletion});
   const auto events = missed(reader, own_entry(reader));
-  if (!events) return no_offset;
-  if (wanted.is_carried && wanted.from > events->kept) return events->kept;
-  if (wanted.from <= events->kept || !may_continue_old_read(wanted, reader, own_entry(reader)))
+  if (const auto end = served_end(wanted.queue); wanted.is_resumed && end && wanted.from > *end) {
+    infer_cut();
+    return events ? std::min(*end, events->kept) : *end;
+  }
+  if (events && wanted.is_carried && wanted.from > events->kept) return events->kept;
+  if (events
+      && (wanted.from <= events->kept || !may_continue_old_read(wanted, reader, own_entry(reader))))
     save(reader);
+  note_served(wanted.queue);
   return no_offset;
 }
 
@@ -112,8 +164,11 @@ bool carried_positions::admit_commit(const client_id& client, bool is_push,
   if (position.offset.value <= 0 || (was_served && table_.cuts().empty())) return true;
   const auto reader = current(position.queue, client, false);
   const auto events = missed(reader, own_entry(reader));
-  if (!events || (was_served && !events->has_cut)) return true;
   const bool is_tool = client == tool_client();
+  if (!events && !was_served && !is_tool
+      && position.offset > served_end(position.queue).value_or(position.offset))
+    before_unchecked_.emplace(position.queue, stored);
+  if (!events || (was_served && !events->has_cut)) return true;
   if (is_push && !is_tool && !client.value.empty()) return false;
   if (!is_push && position.offset <= events->kept) return true;
   if (events->has_cut && !is_tool) return false;
@@ -123,6 +178,7 @@ bool carried_positions::admit_commit(const client_id& client, bool is_push,
 
 void carried_positions::forget(const topic_name& topic) {
   std::erase_if(former_readers_, [&](const auto& one) { return one.queue.topic == topic; });
+  std::erase_if(last_readers_, [&](const auto& one) { return one.first.topic == topic; });
   std::erase_if(before_unchecked_, [&](const auto& one) { return one.first.topic == topic; });
 }
 

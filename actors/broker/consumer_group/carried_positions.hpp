@@ -47,12 +47,22 @@ private:
                                       const checked_reader* known) const;
   const checked_reader* own_entry(const checked_reader& reader) const;
   void save(const checked_reader& reader);
+  queue_offset check_events(const claim_queue& wanted, queue_offset stored);
+
+  /// The entry which says that some member has pulled from the queue in the present epoch.
+  checked_reader group_entry(const local_queue& queue) const;
+  /// No pull of the group has ended beyond this offset in this log. Nullopt: any is possible.
+  std::optional<queue_offset> served_end(const local_queue& queue) const;
+  /// A position beyond `served_end` shows a cut that no master could know of.
+  void infer_cut();
+  void note_served(const local_queue& queue);
 
   group_name group_;
   queue_facts facts_;
   cut_table table_;
   std::vector<queue_owner> former_readers_;
   std::map<local_queue, queue_offset> before_unchecked_; ///< the stored offset, before such commits
+  std::map<local_queue, client_id> last_readers_;
 };
 
 } // namespace cafmq

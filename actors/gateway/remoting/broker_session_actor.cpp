@@ -216,6 +216,7 @@ void take_bounds(session_pointer self, const command& request, const request_con
     }
     const auto offset = code == request_code::get_max_offset ? bounds.max : bounds.min;
     self->state.queues.offer({queue, offset});
+    self->state.parts->clients->offer(queue, offset);
     if (code != request_code::get_max_offset) self->state.queues.note_seek(queue);
     answer(self, to, {response_code::success, {}, {{"offset", std::to_string(offset.value)}}});
   });
@@ -233,6 +234,7 @@ void take_search(session_pointer self, const command& request, const request_con
   const local_queue queue{query.topic, query.queue};
   ask_broker(self, to, std::move(query), [=](const found_offset& found) {
     self->state.queues.offer({queue, found.offset});
+    self->state.parts->clients->offer(queue, found.offset);
     answer(self, to,
            {response_code::success, {}, {{"offset", std::to_string(found.offset.value)}}});
   });

@@ -15,6 +15,7 @@ using remoting::response_code;
 constexpr std::int32_t commits = 1;
 constexpr std::int32_t may_wait = 2;
 constexpr std::int32_t has_subscription = 4;
+constexpr std::int32_t is_lite_pull = 16;
 
 constexpr std::chrono::milliseconds longest_wait{30'000};
 
@@ -51,6 +52,7 @@ caf::expected<translated_pull> read_pull(const remoting::command& request) {
     pull.bytes_max = static_cast<std::int32_t>(std::min<std::int64_t>(bytes, pull.bytes_max));
   const auto flags = fields.small_number("sysFlag");
   const std::chrono::milliseconds wait{fields.number("suspendTimeoutMillis")};
+  result.is_lite = (flags & is_lite_pull) != 0;
   if ((flags & may_wait) != 0)
     pull.suspend = std::clamp(wait, std::chrono::milliseconds{0}, longest_wait);
   if (const auto offset = fields.number("commitOffset"); (flags & commits) != 0)

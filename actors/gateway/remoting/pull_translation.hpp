@@ -13,6 +13,7 @@ struct translated_pull {
   queue_offset committed = no_offset; ///< the client commits this with it
   bool has_filter = false;            ///< `filter` counts, and not what the client subscribes to
   message_filter filter{};
+  bool is_lite = false; ///< of a lite pull consumer, whose program moves only by a seek
 };
 
 /// Reads requests 11 and 361. Errors: system_error, subscription_parse_failed.

@@ -105,16 +105,37 @@ void start_pull(session_pointer self, const pull_messages& letter, const request
     });
 }
 
+struct position_source {
+  client_queues::origin origin = client_queues::origin::checked;
+  bool is_resumed = false; ///< as in `claim_queue`
+};
+
+position_source note_source(broker_session_state& session, const translated_pull& pull,
+                            bool is_member) {
+  const auto& group = pull.letter.group;
+  const queue_position from{{pull.letter.topic, pull.letter.queue}, pull.letter.from};
+  if (!is_member && has_light_prefix(from.queue.topic.value)) return {};
+  const bool is_push = may_be_push_consumer(session, group);
+  auto origin = client_queues::origin::checked;
+  if (is_push || (is_member && !session.queues.has_chosen(group, from.queue)))
+    origin = session.queues.note_origin(group, from.queue, from.offset);
+  if (is_member && origin == client_queues::origin::checked) return {};
+  const bool resumes = session.queues.resumes(
+    group, from, session.parts->clients->was_offered(from.queue, from.offset));
+  return {origin, resumes && origin == client_queues::origin::carried && (is_push || pull.is_lite)};
+}
+
 /// Pulls when the queue is the client's; else the client is told later that nothing has come.
 void claim_and_pull(session_pointer self, const choosing_group& group, pull_messages letter,
-                    client_queues::origin origin, const request_context& to) {
+                    position_source source, const request_context& to) {
   const local_queue queue{letter.topic, letter.queue};
   const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
-  make_request(
-    self, group, caf::infinite,
-    claim_queue{self->state.client, queue, letter.from, origin == client_queues::origin::carried,
-                origin == client_queues::origin::start,
-                may_be_push_consumer(self->state, letter.group), letter.history.log_epoch})
+  make_request(self, group, caf::infinite,
+               claim_queue{self->state.client, queue, letter.from,
+                           source.origin == client_queues::origin::carried,
+                           source.origin == client_queues::origin::start,
+                           may_be_push_consumer(self->state, letter.group),
+                           letter.history.log_epoch, source.is_resumed})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
@@ -134,13 +155,13 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
 /// The client's last heartbeat may have reached a slave. The group can move a member that joins,
 /// which ends this pull before it has repeated or skipped anything.
 void join_and_pull(session_pointer self, const pull_messages& letter, bool claims,
-                   client_queues::origin origin, const request_context& to) {
+                   position_source source, const request_context& to) {
   rejoin(self, letter.group, [=] {
     const auto& session = self->state;
     if (!session.pulls.contains(to.opaque)) return;
     const auto group = session.groups.find(letter.group);
     if (claims && group != session.groups.end())
-      return claim_and_pull(self, group->second, letter, origin, to);
+      return claim_and_pull(self, group->second, letter, source, to);
     start_pull(self, letter, to);
   });
 }
@@ -175,11 +196,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
   if (const auto most = session.parts->facts.pull_count_max; most > 0)
     letter.count_max = std::min(letter.count_max, most);
   const bool is_member = pulls_as_member(session, letter.group, letter.topic);
-  const bool is_push = may_be_push_consumer(session, letter.group)
-                       && (is_member || !has_light_prefix(letter.topic.value));
-  const bool may_carry = is_push || (is_member && !session.queues.has_chosen(letter.group, queue));
-  const auto origin = may_carry ? session.queues.note_origin(letter.group, queue, letter.from)
-                                : client_queues::origin::checked;
+  const auto source = note_source(session, *pull, is_member);
   // An offset beyond the pull's own is from before the client was moved back.
   if (const queue_position position{queue, pull->committed};
       pull->committed != no_offset && pull->committed <= letter.from
@@ -189,14 +206,14 @@ void take_pull(session_pointer self, const command& request, const request_conte
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
   session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
   const auto group = session.groups.find(letter.group);
-  if (group == session.groups.end()) return join_and_pull(self, letter, is_member, origin, to);
+  if (group == session.groups.end()) return join_and_pull(self, letter, is_member, source, to);
   if (!is_member) return start_pull(self, letter, to);
-  if (origin != client_queues::origin::carried
-      && !(broadcasts && origin == client_queues::origin::start)
+  if (source.origin != client_queues::origin::carried
+      && !(broadcasts && source.origin == client_queues::origin::start)
       && session.queues.pull(letter.group, queue, self->clock().now(),
                              session.parts->facts.claim_lifetime))
     return start_pull(self, letter, to);
-  claim_and_pull(self, group->second, std::move(letter), origin, to);
+  claim_and_pull(self, group->second, std::move(letter), source, to);
 }
 
 void stand_by(session_pointer self, const group_name& group) {

@@ -92,6 +92,15 @@ TEST_CASE("client_queues: a position is carried unless this session has told it 
   CHECK(queues.note_origin(billing, second, {4}) == carried);
 }
 
+TEST_CASE("client_queues: a client that has begun at an offered place resumes nothing") {
+  client_queues queues;
+  CHECK(queues.resumes(billing, {first, {4}}, false));
+  CHECK_FALSE(queues.resumes(billing, {first, {4}}, true));
+  CHECK_FALSE(queues.resumes(billing, {first, {9}}, false));
+  queues.move(billing, {second, {7}});
+  CHECK_FALSE(queues.resumes(billing, {second, {7}}, false));
+}
+
 TEST_CASE("client_queues: a position stays carried until its group has checked it") {
   client_queues queues;
   using enum client_queues::origin;

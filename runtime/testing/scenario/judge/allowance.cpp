@@ -49,8 +49,6 @@ std::string_view loss_advice(allowance which) {
       return "deleted from a full disk; set cleanFileForciblyEnable=false";
     case allowance::unsaved_pop:
       return "expired after a pop that was not saved; raise fileReservedTime";
-    case allowance::reused_offset:
-      return "skipped at reused offsets; restart remoting consumers after a truncation";
     case allowance::forgotten_group:
       return "skipped by a group that lost its offsets; set "
              "consumeFromWhere=CONSUME_FROM_FIRST_OFFSET";

@@ -26,7 +26,6 @@ enum class allowance : std::uint8_t {
   lost_release,
   lost_recall,
   unsaved_pop,
-  reused_offset,
   forgotten_group,
   clock_jump,
   // Retention or an operator removes a message.
@@ -90,7 +89,6 @@ inline constexpr std::array allowance_table{
   allowance_row{allowance::lost_release, "lost-release", true},
   allowance_row{allowance::lost_recall, "lost-recall", true},
   allowance_row{allowance::unsaved_pop, "unsaved-pop", true},
-  allowance_row{allowance::reused_offset, "reused-offset", true},
   allowance_row{allowance::forgotten_group, "forgotten-group", true},
   allowance_row{allowance::clock_jump, "clock-jump", true},
   allowance_row{allowance::retention, "retention"},

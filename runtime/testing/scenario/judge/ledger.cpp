@@ -9,7 +9,6 @@
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/pop_rules.hpp"
-#include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/judge/timeout_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
@@ -316,7 +315,6 @@ private:
         && came_later(entry))
       return allowance::removed_queue;
     if (const auto why = precedes_group(entry)) return why;
-    if (reuses_offset(entry)) return allowance::reused_offset;
     return std::nullopt;
   }
 
@@ -422,28 +420,6 @@ private:
       if (one->what == happening::begun || (one == entry.acknowledged && !entry.message.waits()))
         places.push_back(one->place);
     return places;
-  }
-
-  /// Offsets are reused after a log was truncated. Remoting consumers cannot notice that.
-  bool reuses_offset(const ledger_entry& entry) const {
-    const auto& consumers = recipients_.at(recipient_of(*entry.consumer));
-    const auto is_remoting = [](const client_role* one) { return uses_remoting(*one); };
-    if (std::ranges::none_of(consumers, is_remoting) || !may_reuse_offsets(seen_)) return false;
-    const auto places = places_of(entry);
-    const auto had_other = [&](const auto& one) {
-      return one.message != entry.sent->message && std::ranges::count(places, one.place) > 0;
-    };
-    const auto was_given_up = [&](const audit_entry& one) {
-      const bool had_expired = one.what == fact::removed && has_step(story_, {deed::restore});
-      return (one.what == fact::destroyed || one.what == fact::set_aside || had_expired)
-             && had_other(one);
-    };
-    const auto was_consumed = [&](const event& one) {
-      return one.what == happening::begun && had_other(one)
-             && std::ranges::count(consumers, one.who, &client_role::name) > 0;
-    };
-    return std::ranges::any_of(run_.events, was_consumed)
-           || (is_long_running(story_) && std::ranges::any_of(run_.end.audit, was_given_up));
   }
 
   std::string loss_of(const ledger_entry& entry) const {

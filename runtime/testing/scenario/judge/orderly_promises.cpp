@@ -7,7 +7,6 @@
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
-#include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -171,9 +170,7 @@ private:
       if (is_done || has_expired || is_given_up || is_of_other_lane
           || !seen_.is_wanted(group, seen_.message(message)))
         continue;
-      if (!is_at_reused_offset(seen_, group, message)
-          || !skips_.excuses(seen_.of, allowance::reused_offset))
-        return offset;
+      return offset;
     }
     return -1;
   }

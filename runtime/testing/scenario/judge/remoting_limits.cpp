@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "runtime/testing/scenario/step_table.hpp"
-
 namespace cafmq::scenario {
 
 namespace {
@@ -51,39 +49,6 @@ bool rebalance_may_repeat(const evidence& seen, const audience& group, story_tim
   return !group.is_in_order && has_remoting_consumer(seen, group)
          && std::ranges::count(seen.audience_of, &group - seen.audiences.data()) > 1
          && (from.count() <= 0 || std::ranges::any_of(seen.events, moves_queues));
-}
-
-bool may_reuse_offsets(const evidence& seen) {
-  const auto& of = seen.of;
-  const auto sets_file_back = [](const step& one) {
-    return destroys(one.what, step_destroys::file);
-  };
-  const auto hides_former_master = [&](const step& one) {
-    return (one.who.empty() && disturbs(one.what, step_disturbs::link))
-           || std::ranges::any_of(one.who, [&](const std::string& node) {
-                return std::ranges::count(of.name_servers, node) > 0
-                       || (one.what == deed::stop && !broker_name_of(of, node).empty());
-              });
-  };
-  return std::ranges::any_of(of.steps, sets_file_back)
-         || (has_step(of, {deed::wipe_disk})
-             && (of.controllers > 0 || is_long_running(of)
-                 || std::ranges::any_of(of.steps, hides_former_master)));
-}
-
-bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message) {
-  const auto& own = seen.messages[static_cast<std::size_t>(message)];
-  const auto is_at = [&](const seen_event& event) {
-    const bool went_with_queue =
-      own.copies == 0 && own.queue == event.queue && own.offset == event.offset;
-    return went_with_queue || seen.queue(event.queue).last_at(event.offset) == message;
-  };
-  return has_remoting_consumer(seen, group) && may_reuse_offsets(seen)
-         && std::ranges::any_of(seen.events, [&](const seen_event& event) {
-              return event.what == happening::begun && event.queue != unknown
-                     && event.message != message && is_at(event)
-                     && belongs_to(seen, static_cast<std::size_t>(event.process), group);
-            });
 }
 
 } // namespace cafmq::scenario

@@ -18,13 +18,4 @@ int interruptions(const evidence& seen, const message_fate& message);
 bool rebalance_may_repeat(const evidence& seen, const audience& group, story_time from,
                           story_time to);
 
-/// Whether a broker may reuse offsets without knowing: a file is set back, or a store is wiped and
-/// no node may remember it.
-bool may_reuse_offsets(const evidence& seen);
-
-/// Whether `message` is stored at an offset where the group has received a different message,
-/// before a log truncation or a topic deletion. Offsets carry no epoch, so the group may be past
-/// it.
-bool is_at_reused_offset(const evidence& seen, const audience& group, std::int32_t message);
-
 } // namespace cafmq::scenario

@@ -12,6 +12,7 @@ struct cut_log {
   cut_table logged;
   log_position deletion;
   wall_time_ms now = 0;
+  std::int64_t log_epoch = 9;
 
   cut_log() { logged.apply({{{2, 0}}}); }
 
@@ -21,7 +22,7 @@ struct cut_log {
     facts.bounds = [](const local_queue&) { return queue_bounds{{0}, {170}}; };
     facts.first_local = [](const local_queue&) { return queue_offset{}; };
     facts.clock = [this] { return now; };
-    facts.past.epoch = [] { return std::int64_t{9}; };
+    facts.past.epoch = [this] { return log_epoch; };
     facts.past.first_rewritten = [](const local_queue&, std::int64_t epoch) {
       return queue_offset{20 * epoch};
     };
@@ -72,6 +73,51 @@ TEST_CASE_FIXTURE(cut_log, "carried_positions: a commit before the first pull sk
   CHECK_FALSE(group.admit_commit({"a"}, true, {queue, {120}}, stored));
   CHECK(group.admit_commit(tool_client(), true, {queue, {120}}, stored));
   CHECK(group.check_claim(carried(120), {120}) == stored);
+}
+
+/// No cut is logged, and the present master began at offset 20.
+struct rolled_back_log : cut_log {
+  rolled_back_log() {
+    logged = {};
+    log_epoch = 2;
+  }
+  claim_queue resumed(std::int64_t from, bool is_push = true, const char* client = "a") const {
+    auto result = carried(from, is_push, client);
+    result.is_resumed = true;
+    return result;
+  }
+};
+
+TEST_CASE_FIXTURE(rolled_back_log,
+                  "carried_positions: a position that was never served goes back") {
+  CHECK(master().check_claim(resumed(21), stored) == stored);
+  CHECK(master().check_claim(resumed(21, false), stored).value == 20);
+  CHECK(master().check_broadcast_claim(resumed(21)).value == 20);
+  auto group = master();
+  CHECK(group.admit_commit({}, true, {queue, {30}}, stored));
+  CHECK(group.check_claim(resumed(30), {30}) == stored);
+  CHECK(master().check_claim(carried(30, false), stored) == no_offset); // the program's choice
+}
+
+TEST_CASE_FIXTURE(rolled_back_log, "carried_positions: a restart or a reconnect repeats nothing") {
+  CHECK(master().check_claim(resumed(20), stored) == no_offset);
+  CHECK(master().check_claim(resumed(35), stored) == no_offset);
+  log_epoch = 4; // it was away in epoch 3
+  CHECK(master().check_claim(resumed(41), stored) == stored);
+  CHECK(master().check_claim(resumed(40), stored) == no_offset);
+}
+
+TEST_CASE_FIXTURE(rolled_back_log, "carried_positions: a late member of the group goes back, too") {
+  auto group = master();
+  SUBCASE("clustering") {
+    CHECK(group.check_claim(resumed(15), stored) == no_offset);
+    CHECK(group.check_claim(resumed(30, true, "b"), stored) == stored);
+  }
+  SUBCASE("broadcasting") {
+    CHECK(group.check_broadcast_claim(resumed(30)).value == 20);
+    CHECK(group.check_broadcast_claim(resumed(20)) == no_offset);
+    CHECK(group.check_broadcast_claim(resumed(30, true, "b")).value == 20);
+  }
 }
 
 } // namespace cafmq::carried_positions_test
