@@ -33,6 +33,7 @@ struct sent_message {
   std::string offset_msg_id; ///< broker address and log position
   message_queue queue;
   queue_offset offset;
+  log_position origin{}; ///< for `end_transaction`; not serialized
 };
 CAFMQ_INSPECT(sent_message, status, msg_id, offset_msg_id, queue, offset)
 

@@ -47,6 +47,8 @@ public:
   std::string offset_msg_id() const;
   const message_queue& queue() const;
   std::int64_t queue_offset() const { return offset_.value; }
+  /// In the commit log, as in `offset_msg_id`.
+  log_position position() const { return position_; }
 
 private:
   send_status status_ = send_status::send_ok;

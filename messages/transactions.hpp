@@ -51,6 +51,19 @@ struct transaction_decision {
 };
 CAFMQ_INSPECT(transaction_decision, unique_key, half, state)
 
+/// A log that has lost a half message gives its offset to another, which may have the same id. So a
+/// decision can be followed by this entry, with the log position from its receipt or its check.
+/// A broker of any release responds to it as to an undecided transaction.
+inline transaction_decision origin_entry(log_position position) { return {{}, {position.value}}; }
+inline bool is_origin_entry(const transaction_decision& one) {
+  return one.unique_key.empty() && one.state == transaction_state::unknown;
+}
+/// 0: unknown.
+inline log_position origin_of(const std::vector<transaction_decision>& all, std::size_t index) {
+  return {index + 1 < all.size() && is_origin_entry(all[index + 1]) ? all[index + 1].half.value
+                                                                    : 0};
+}
+
 /// A producer says how its transactions ended. Answer: `transactions_ended`. What has ended before
 /// stays as it is. Error: system_busy, when the broker has just become the master.
 ///

@@ -51,7 +51,7 @@ public:
   /// Pre: it has receipts, all of one topic.
   void settle(const settle_popped& request, on_reply<popped_settled> done) const;
   void end_transaction(const topic_name& topic, const group_name& group,
-                       const transaction_decision& decision,
+                       const transaction_decision& decision, log_position origin,
                        const on_reply<transactions_ended>& done) const;
   void recall(const recall_message& wanted, const on_reply<message_recalled>& done) const;
   /// `done` gets the settings of the group.

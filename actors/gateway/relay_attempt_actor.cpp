@@ -119,7 +119,7 @@ void relay_attempt::confirm_half(const transaction_decision& decision, const top
 }
 
 void relay_attempt::end_transaction(const topic_name& topic, const group_name& group,
-                                    const transaction_decision& decision,
+                                    const transaction_decision& decision, log_position origin,
                                     const on_reply<transactions_ended>& done) const {
   if (const auto why = port().authorize(who(), decide_transaction{topic})) return (*this)(why);
   const auto look = [done, key = decision.unique_key](const found_messages& found) {
@@ -133,13 +133,14 @@ void relay_attempt::end_transaction(const topic_name& topic, const group_name& g
   };
   // A broker soon forgets how a transaction has ended, but a committed message is in its topic.
   const auto ended = [=, attempt = *this](const transactions_ended& result) {
-    if (result.ends != std::vector{transaction_end::gone}) return done(result);
+    if (result.ends.empty() || result.ends.front() != transaction_end::gone) return done(result);
     attempt.port().request(principal::unrestricted(), query_messages{topic, decision.unique_key},
                            look, attempt);
   };
   confirm_half(decision, topic, [=, attempt = *this](bool is_own) {
     if (!is_own) return ended({{transaction_end::gone}});
-    attempt.port().request(attempt.who(), end_transactions{group, {decision}}, ended, attempt);
+    attempt.port().request(attempt.who(), end_transactions{group, {decision, origin_entry(origin)}},
+                           ended, attempt);
   });
 }
 

@@ -224,7 +224,8 @@ public:
     if (outcome.state != transaction_state::unknown)
       transactions_->put({.broker = outcome.queue.broker,
                           .decision = {outcome.msg_id, {sent->queue_offset()}, outcome.state},
-                          .is_confirmed = sent->status() == send_status::send_ok});
+                          .is_confirmed = sent->status() == send_status::send_ok,
+                          .origin = sent->position()});
     return outcome;
   }
 

@@ -66,7 +66,7 @@ MESSAGE = {"topic": SCRATCH, "body": "x", "system_properties": {"message_id": "1
 HANDLE = "0 0 1 0 0 0 0 broker-a"
 GRPC_FIELDS: Json = {
     "topic": SCRATCH, "group": SCRATCH, "endpoints": {"addresses": {"host": "h"}}, "messages": MESSAGE, "resolution": 1,
-    "transaction_id": "0 broker-a", "message_queue": {"topic": SCRATCH}, "batch_size": 1, "invisible_duration": {"seconds": 1},
+    "transaction_id": "0 0 broker-a", "message_queue": {"topic": SCRATCH}, "batch_size": 1, "invisible_duration": {"seconds": 1},
     "long_polling_timeout": {}, "receipt_handle": HANDLE, "entries": {"receipt_handle": HANDLE}, "lite_topic_set": "l",
     "settings": {"subscription": {"group": SCRATCH, "subscriptions": {"topic": SCRATCH}}}}
 METHODS = [*found_in("actors/gateway/grpc/grpc_session_actor.cpp", r'\n  \{"(\w+)",'), "Telemetry"]

@@ -80,6 +80,35 @@ TEST_CASE_FIXTURE(transaction_stage, "X1: nobody sees a message before its trans
   CHECK(open() == 0);
 }
 
+TEST_CASE_FIXTURE(transaction_stage, "transactions: the decision of a lost one ends no other") {
+  const auto prepare = [&] {
+    const auto sent = try_send({{property::unique_key, "a"}}, "orders", 0, "a", "broker-a", true);
+    REQUIRE(sent);
+    return *sent;
+  };
+  const auto decide = [&](const send_receipt& half, transaction_state state) {
+    const end_transactions request{
+      {"producers"}, {{"a", half.first_offset, state}, origin_entry(half.first_position)}};
+    return system.ask<transactions_ended>(broker(), request)->ends.at(0);
+  };
+  commit("first", send_half("orders", 0, "first"));
+  pass(1min);
+  const auto lost = prepare();
+  power_cut();
+  start_broker();
+  const auto again = prepare();
+  REQUIRE(again.first_offset == lost.first_offset);
+  SUBCASE("at once") {}
+  SUBCASE("after a check has copied it") {
+    REQUIRE(join(shop));
+    pass(10s);
+    REQUIRE(questions(shop) == keys{"a"});
+  }
+  CHECK(decide(lost, transaction_state::rollback) == transaction_end::gone);
+  CHECK(decide(lost, transaction_state::commit) == transaction_end::gone);
+  CHECK(decide(again, transaction_state::commit) == transaction_end::committed);
+}
+
 TEST_CASE_FIXTURE(transaction_stage, "transactions: a delay is refused, not ignored") {
   for (const auto by : {property::delay, property::delay_seconds}) {
     const auto sent = try_send({{by, "5"}}, "orders", 0, "a", "broker-a", true);

@@ -38,7 +38,8 @@ caf::result<transaction_ended> producer_state::end(const end_transaction& wanted
   accept_ending({.broker = half.queue.broker,
                  .decision = {half.msg_id, half.offset, wanted.state},
                  .done = done,
-                 .is_confirmed = half.status == send_status::send_ok});
+                 .is_confirmed = half.status == send_status::send_ok,
+                 .origin = half.origin});
   pump_soon();
   return promise;
 }

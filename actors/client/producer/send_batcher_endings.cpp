@@ -45,8 +45,9 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
     records = records.subspan(send.bytes);
     first.first_offset = first.first_offset + send.count;
     const auto count = static_cast<std::size_t>(send.count);
-    first.first_position =
-      count <= later.size() ? later[count - 1] : first.first_position + (send.bytes + growth);
+    // The size of a stored half message is unknown here, so each has the position of its batch.
+    const auto bytes = send.half ? 0 : send.bytes + growth;
+    first.first_position = count <= later.size() ? later[count - 1] : first.first_position + bytes;
     later = later.subspan(std::min(count, later.size()));
   }
 }

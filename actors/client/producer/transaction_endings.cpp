@@ -35,6 +35,7 @@ std::vector<transaction_question> questions_of(const check_transactions& check) 
     one.answer.broker = check.broker;
     one.answer.decision.unique_key = find_property(checked.record.properties, property::unique_key);
     one.answer.decision.half = half;
+    one.answer.origin = checked.record.position;
     questions.push_back(std::move(one));
   }
   return questions;
@@ -65,6 +66,7 @@ transaction_endings::take_requests(const std::map<broker_name, broker_handle>& l
         continue;
       }
       one.content.decisions.push_back(next->decision);
+      if (next->origin.value > 0) one.content.decisions.push_back(origin_entry(next->origin));
       lane.under_way.push_back(std::move(*next));
     }
     lane.waiting.erase(lane.waiting.begin(), end);
@@ -88,9 +90,10 @@ void transaction_endings::answered(std::uint64_t number, const transactions_ende
   auto* lane = land(number);
   if (lane == nullptr) return;
   auto landed = std::exchange(lane->under_way, {});
-  for (std::size_t i = 0; i < landed.size(); ++i) {
-    auto& one = landed[i];
+  std::size_t i = 0;
+  for (auto& one : landed) {
     const auto end = i < answer.ends.size() ? answer.ends[i] : transaction_end::open;
+    i += one.origin.value > 0 ? 2 : 1;
     const bool is_done =
       end != transaction_end::open || one.decision.state == transaction_state::unknown;
     if (is_done)

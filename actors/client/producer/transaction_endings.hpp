@@ -24,6 +24,7 @@ struct transaction_ending {
   /// its offset to another one with the same id, so only the present master may get the decision.
   bool is_confirmed = true;
   broker_handle master{}; ///< set for an unconfirmed one before it is accepted
+  log_position origin{};  ///< as in `origin_entry`; 0: unknown
 };
 
 /// What a broker asks a program.

@@ -186,15 +186,23 @@ caf::result<found_offset> find_time(remote_pointer self, const search_offset& le
 /// Brokers never answer RocketMQ's request, and it needs the log position of the half message. That
 /// is unknown if an operator decides, or the connection is new.
 caf::result<transactions_ended> end(remote_pointer self, const end_transactions& letter) {
-  const auto is_known = [&](const auto& one) { return self->state.halves.contains(one.half); };
+  const auto is_known = [&](const auto& one) {
+    return !is_origin_entry(one) && self->state.halves.contains(one.half);
+  };
   if (std::ranges::none_of(letter.decisions, is_known)) return ask_natively(self, letter);
   constexpr const char* unknown = "0";
   constexpr const char* commits = "8";
   constexpr const char* rolls_back = "12";
   transactions_ended result;
-  for (const auto& decision : letter.decisions) {
+  for (std::size_t i = 0; i < letter.decisions.size(); ++i) {
+    const auto& decision = letter.decisions[i];
+    if (is_origin_entry(decision)) {
+      result.ends.push_back(transaction_end::open);
+      continue;
+    }
     const auto known = self->state.halves.extract(decision.half);
-    const auto position = known.empty() ? log_position{0} : known.mapped();
+    auto position = origin_of(letter.decisions, i);
+    if (position.value == 0 && !known.empty()) position = known.mapped();
     const auto commits_it = decision.state == transaction_state::commit;
     const auto is_open = decision.state == transaction_state::unknown;
     tell(self, {request_code::end_transaction,

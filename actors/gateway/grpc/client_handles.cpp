@@ -52,12 +52,13 @@ std::optional<delivery> decode_delivery(std::string_view text, const topic_name&
 }
 
 std::string encode_half(const half_place& place) {
-  return handle_text(place.broker, place.offset.value);
+  return handle_text(place.broker, place.offset.value, place.origin.value);
 }
 
 std::optional<half_place> decode_half(std::string_view text) {
   half_place result;
-  if (!read_handle(text, result.broker, result.offset.value)) return std::nullopt;
+  if (!read_handle(text, result.broker, result.offset.value, result.origin.value))
+    return std::nullopt;
   return result;
 }
 

@@ -28,6 +28,7 @@ std::optional<delivery> decode_delivery(std::string_view text, const topic_name&
 struct half_place {
   broker_name broker;
   queue_offset offset;
+  log_position origin{};
 
   bool operator==(const half_place&) const = default;
 };

@@ -31,7 +31,8 @@ pb::SendMessageResponse send_response(const checked_send& send, const broker_nam
     auto& entry = *result.add_entries();
     *entry.mutable_status() = result.status();
     entry.set_message_id(one.id);
-    entry.set_transaction_id(is_half ? encode_half({broker, offset}) : one.id);
+    entry.set_transaction_id(is_half ? encode_half({broker, offset, receipt.first_position})
+                                     : one.id);
     entry.set_offset(offset.value++);
     entry.set_recall_handle(sent.recall_handle);
   }
@@ -66,7 +67,7 @@ void ask_producer(pointer self, stream_id telemetry, const relay_attempt& attemp
     auto& recover = *command.mutable_recover_orphaned_transaction_command();
     write(*command.mutable_status(), {});
     write(*recover.mutable_message(), record);
-    recover.set_transaction_id(encode_half({check.broker, check.halves[index]}));
+    recover.set_transaction_id(encode_half({check.broker, check.halves[index], record.position}));
     write_to(self, telemetry, command);
   });
 }
@@ -163,7 +164,7 @@ void take_decision(pointer self, const call& to, pb::EndTransactionRequest& requ
         return attempt(make_error(errc::system_busy, "another decision is being carried out"));
       if (attempt.succeed()) respond(self, to, verdict_of_end(end, decision));
     };
-    attempt.end_transaction(topic, producer_group_of(topic), decision, answer);
+    attempt.end_transaction(topic, producer_group_of(topic), decision, place->origin, answer);
   };
   self->state.relay->submit(std::move(wanted));
 }

@@ -364,17 +364,20 @@ void take_decision(session_pointer self, const command& request, const request_c
   transaction_decision decision;
   decision.unique_key = fields.text_or("msgId", fields.text_or("transactionId", {}));
   decision.half.value = fields.number("tranStateTableOffset");
+  const auto origin = origin_entry({fields.number_or("commitLogOffset", 0)});
   const auto state = fields.small_number("commitOrRollback");
   const group_name group{std::string{fields.text("producerGroup")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (state == commits) decision.state = transaction_state::commit;
   if (state == rolls_back) decision.state = transaction_state::rollback;
-  ask_broker(self, to, end_transactions{group, {decision}}, [=](const transactions_ended& ended) {
-    if (std::ranges::count(ended.ends, transaction_end::gone) == 0) return answer(self, to, {});
-    answer(
-      self, to,
-      {response_code::system_error, "group " + group.value + " has no such open transaction here"});
-  });
+  ask_broker(self, to, end_transactions{group, {decision, origin}},
+             [=](const transactions_ended& ended) {
+               if (ended.ends.empty() || ended.ends.front() != transaction_end::gone)
+                 return answer(self, to, {});
+               answer(self, to,
+                      {response_code::system_error,
+                       "group " + group.value + " has no such open transaction here"});
+             });
 }
 
 void pass_check(session_pointer self, const check_transactions& check) {

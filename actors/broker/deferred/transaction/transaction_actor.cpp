@@ -144,6 +144,18 @@ void judge_inherited(pointer self, const std::shared_ptr<decisions>& all, std::s
   find_earlier_outcome(self, half, all->request.decisions[index].state, judge);
 }
 
+/// Whether `origin` can be the position of the batch that brought `half`, or of a copy of it. After
+/// a loss the log continues with the record of the cut, which shifts the positions of new records.
+bool has_origin(const transaction_parts& parts, const record_view& half, log_position origin) {
+  if (origin.value <= 0 || origin == half.position) return true;
+  if (origin > half.position) return false;
+  const auto first = facts_of(half).first;
+  const auto there = parts.end_before(origin);
+  if (first < parts.end_before({0})) return true; // its segment has expired
+  return parts.end_before(origin + 1) > there
+         && (there >= parts.former_end || first < parts.former_end);
+}
+
 /// The half message of a decision is read: does it fit?
 void judge(pointer self, const std::shared_ptr<decisions>& all, const record_view& half) {
   auto& state = self->state;
@@ -153,6 +165,7 @@ void judge(pointer self, const std::shared_ptr<decisions>& all, const record_vie
   const auto facts = facts_of(half);
   const auto& is_permitted = all->request.is_permitted;
   if (facts.unique_key != wanted.unique_key || facts.group != all->request.producer_group.value
+      || !has_origin(state.parts, half, origin_of(all->request.decisions, index))
       || (is_permitted && !is_permitted({own_topic_of(half.properties)}))) {
     state.table.release(half.offset);
     all->answer.ends[index] = transaction_end::gone;
@@ -216,7 +229,10 @@ caf::error too_early() {
 
 caf::result<transactions_ended> take(pointer self, end_transactions& request) {
   auto& state = self->state;
-  if (request.producer_group.value == transaction_group) return record_decision(self, request);
+  if (request.producer_group.value == transaction_group) {
+    std::erase_if(request.decisions, is_origin_entry);
+    return record_decision(self, request);
+  }
   if (!state.has_begun) return too_early();
   state.table.grow(state.parts.end(half_topic));
   look_later(self);
@@ -224,7 +240,7 @@ caf::result<transactions_ended> take(pointer self, end_transactions& request) {
   all->request = std::move(request);
   all->answer.ends.resize(all->request.decisions.size());
   for (std::size_t i = 0; i < all->request.decisions.size(); ++i)
-    all->undecided.push_back(i);
+    if (!is_origin_entry(all->request.decisions[i])) all->undecided.push_back(i);
   all->promise = self->make_response_promise<transactions_ended>();
   auto promise = all->promise;
   decide(self, all);

@@ -8,6 +8,7 @@
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/codec/big_endian.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
@@ -97,7 +98,9 @@ void copy(pointer self, questions& all, const record_view& half) {
   if (all.is_asked) ++facts.checks;
   const auto again = half_again(half, facts.checks, facts.half);
   all.copies.insert(all.copies.end(), again.begin(), again.end());
-  const auto shown = for_consumers(check_record(again).record).value_or(*message).draft;
+  auto shown = for_consumers(check_record(again).record).value_or(*message).draft;
+  constexpr std::size_t position_field = 28; // see record.hpp; the response names it as its origin
+  store_big_endian(shown.data() + position_field, half.position.value);
   all.messages.insert(all.messages.end(), shown.begin(), shown.end());
   all.check.halves.push_back(facts.half);
   all.copied.push_back(std::move(facts));

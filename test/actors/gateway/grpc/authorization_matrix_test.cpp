@@ -100,7 +100,7 @@ std::vector<row> rows() {
   assignment.mutable_endpoints()->add_addresses();
   pb::EndTransactionRequest decision;
   *decision.mutable_topic() = popped.topic();
-  decision.set_transaction_id("0 a");
+  decision.set_transaction_id("0 0 a");
   decision.set_resolution(pb::COMMIT);
   pb::RecallMessageRequest recall;
   *recall.mutable_topic() = popped.topic();
