@@ -85,7 +85,7 @@ wall_time_ms commit_log_state::retention_time() const {
 void commit_log_state::keep_needed_segments() {
   const auto& counters = parts.counters;
   auto from = repeats.begin(now(), counters && counters->has_inherited_transactions);
-  if (const auto copied = counters ? counters->standby_end.load() : -1; copied >= 0)
+  if (const auto copied = counters ? counters->standby_end.load() : -1; parts.tier && copied >= 0)
     from = std::min(from, log_position{copied});
   store().keep_local_from(from);
 }

@@ -92,7 +92,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
   if (has_tier) keep_from(decision, log, deletable_until(*contents_));
-  if (has_tier && !is_short) keep_from(decision, log, kept_local_from_);
+  if (has_tier ? !is_short : !needs_room()) keep_from(decision, log, kept_local_from_);
   return decision;
 }
 

@@ -9,8 +9,8 @@
 namespace cafmq {
 
 /// The part of the log in which a master may still look for a delivered timer or a committed
-/// transaction, so that it does not store that twice. The search reads no tier, so this part stays
-/// on the local disk.
+/// transaction, so that it does not store that twice. It does not expire, and stays on the local
+/// disk because the search reads no tier.
 class repeat_window {
 public:
   using time_point = std::chrono::steady_clock::time_point;

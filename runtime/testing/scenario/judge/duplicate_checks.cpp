@@ -160,23 +160,9 @@ private:
                && clock_skew(seen_.of, end) >= deduplication_time);
   }
 
-  /// T2: a new master releases the last delayed or committed messages again, and cannot find a copy
-  /// that has expired. Counts the masters that began over an hour after the send, up to the number
-  /// of expired copies, and a restore that has brought moved timers back.
+  /// A restore brings back timers that a drain has moved since the backup.
   std::int64_t repeated_releases(const message_fate& message) const {
-    if (!message.waits()) return 0;
-    const auto restored = restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
-    const auto expired =
-      std::ranges::count(message.audit, audit_entry::kind::removed, &audit_entry::what);
-    const auto masters = std::ranges::count_if(seen_.events, [&](const seen_event& one) {
-      if (one.at < message.sent_at) return false;
-      const auto broker = broker_name_of(seen_.of, seen_.processes[one.process]);
-      const auto begins = seen_.has_slaves(broker) ? happening::leads : happening::started;
-      return one.what == begins && !broker.empty()
-             && calendar_.between(message.sent_at, one.at) + clock_skew(seen_.of, one.at)
-                  >= deduplication_time;
-    });
-    return restored + std::min(expired, masters);
+    return message.waits() && restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
   }
 
   const evidence& seen_;
