@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/metadata_log.hpp"
@@ -14,10 +15,16 @@ namespace cafmq::scenario {
 
 namespace {
 
+bool was_moved(const record_view& record) {
+  return record.topic == timer_topic
+         && !find_property(record.properties, moved_from_property).empty();
+}
+
 /// The group that a retry or a dead letter is for; empty for other records.
 std::string group_of(const record_view& record) {
-  const auto topic =
-    record.topic == schedule_topic ? own_topic_of(record.properties) : std::string{record.topic};
+  const auto topic = record.topic == schedule_topic || was_moved(record)
+                       ? own_topic_of(record.properties)
+                       : std::string{record.topic};
   for (const std::string_view prefix : {retry_topic_prefix, dead_letter_topic_prefix})
     if (topic.starts_with(prefix)) return std::string{topic.substr(prefix.size())};
   return {};
@@ -55,7 +62,8 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
       .what = audit_entry::kind::destroyed,
       .who = group_of(record),
       .message = message,
-      .place = {std::string{record.topic}, broker, record.queue.value, record.offset.value}};
+      .place = {std::string{record.topic}, broker, record.queue.value, record.offset.value},
+      .is_last = was_moved(record)};
   }
   return true;
 }

@@ -235,8 +235,10 @@ void record_watch::note_destroyed(const log_contents& before, const log_contents
     auto entry = before.records.at(key);
     entry.cause = cause;
     entry.is_in_gap = std::get<0>(key) < after.last_position;
+    // A timer that a drain has brought follows from no earlier record of this log.
     entry.is_last =
-      !left.contains({entry.message, {}}) && !left.contains({entry.message, entry.who});
+      (entry.is_last && cause == allowance::lost_disk)
+      || (!left.contains({entry.message, {}}) && !left.contains({entry.message, entry.who}));
     if (const auto recall = recalls_.find({entry.place.broker, key}); recall != recalls_.end()) {
       entry.is_last = true;
       if (reason_to_miss(entry, story_))
