@@ -70,6 +70,17 @@ void await_confirmed_log(commit_log_state& state,
       then);
 }
 
+/// A former master may have delivered overdue messages without recording that. Their first copies
+/// are needed until this one has caught up, which can take longer than `recorded_within`.
+bool has_inherited_delays(commit_log_state& state) {
+  if (!state.has_led || state.repeats.begin(state.now(), true).value > 0) return false;
+  const auto next_timer = state.parts.counters ? state.parts.counters->next_timer.load() : 0;
+  const auto stalls = state.store().stalls(state.consumers, state.parts.clock(), next_timer);
+  return std::ranges::any_of(stalls, [](const store_alert& one) {
+    return one.kind == store_alert::overdue_delays || one.kind == store_alert::overdue_timers;
+  });
+}
+
 } // namespace
 
 /// A master that may work alone cannot wait for a second clock.
@@ -197,6 +208,8 @@ void commit_log_state::clean() {
   keep_needed_segments();
   const auto time = retention_time();
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
+  if (store().next_begin(time, hour).value > 0 && has_inherited_delays(*this))
+    store().keep_local_from({0});
   // D23: only the master knows all pops, so only it decides what expires.
   const bool decides = has_led || !position_source;
   const auto job = store().begin_clean(time, hour, consumers,

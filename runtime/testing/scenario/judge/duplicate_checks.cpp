@@ -160,9 +160,23 @@ private:
                && clock_skew(seen_.of, end) >= deduplication_time);
   }
 
-  /// A restore brings back timers that a drain has moved since the backup.
+  /// A log that was set back lacks the release, and repeats it. The first copy went with the rest,
+  /// but counts here if it had expired before. A restore also brings moved timers back.
   std::int64_t repeated_releases(const message_fate& message) const {
-    return message.waits() && restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
+    if (!message.waits()) return 0;
+    const auto restored = restores_moved_timers(seen_.of, seen_.run.healed) ? 1 : 0;
+    const auto expired =
+      std::ranges::count(message.audit, audit_entry::kind::removed, &audit_entry::what);
+    const auto is_broker = [&](const auto& node) {
+      return !broker_name_of(seen_.of, node).empty();
+    };
+    const auto setbacks = std::ranges::count_if(seen_.of.steps, [&](const step& one) {
+      return one.at >= message.sent_at
+             && (one.what == deed::force_site || one.what == deed::force_master
+                 || (disturbs(one.what, step_disturbs::store)
+                     && std::ranges::any_of(one.who, is_broker)));
+    });
+    return restored + std::min(expired, setbacks);
   }
 
   const evidence& seen_;
