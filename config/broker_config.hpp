@@ -101,6 +101,7 @@ struct broker_config {
   /// SYNC_MASTER: sends are refused with fewer replicas in sync, the master included.
   std::int32_t min_in_sync_replicas = 1;
   /// What clients are told instead of `broker_ip1`: a host name, or an IPv6 address in brackets.
+  /// It can end in `:port`.
   std::string advertised_host{};
   /// RocketMQ 5's two switches; `acl_enable` stands for both. Read them with the functions below.
   bool authentication_enabled = false;
@@ -150,6 +151,9 @@ struct broker_config {
   /// With two sites: the name of this one, and the name servers of the other.
   std::string site_name{};
   std::vector<std::string> other_site_namesrv_addr{};
+
+  /// The host at which other nodes reach this broker; empty: the one for clients, at the start.
+  std::string broker_ip2{};
 
   bool has_other_site() const { return !other_site_namesrv_addr.empty(); }
 

@@ -17,9 +17,13 @@ void add_broker_names(field_builder<broker_config>& f) {
          "The broker's zone. A RocketMQ client in zone mode is routed to the masters of its zone.");
   f.text("brokerIP1", &config::broker_ip1,
          "The IPv4 address that clients connect to. It is also part of message ids.");
+  f.text("brokerIP2", &config::broker_ip2,
+         "The host name or IP address at which other nodes reach listenPort. Empty: the host for "
+         "clients, as configured at the start.");
   f.text("advertisedHost", &config::advertised_host,
          "What clients connect to instead of brokerIP1: a host name, or an IPv6 address in "
-         "brackets. Message ids still hold brokerIP1.");
+         "brackets. Add :port if that differs from listenPort. A change at run time applies only "
+         "to clients. Message ids still hold brokerIP1.");
   f.number("listenPort", &config::listen_port, "", 0, 65'535,
            "The port to listen on; 0 picks a free one.");
   f.text("bindAddress", &config::bind_address,

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "config/broker_addresses.hpp"
 #include "config/fault_list.hpp"
 #include "config/field_table.hpp"
 #include "config/quota_list.hpp"
@@ -225,11 +226,17 @@ private:
                     + ": clients on other machines would connect to themselves; set "
                       "broker.brokerIP1 to this machine's "
                       "address");
-    if (!c.advertised_host.empty() && !is_address(c.advertised_host + ":1"))
-      faults_.add(
-        "broker.advertisedHost",
-        "is \"" + c.advertised_host
-          + "\", but must be a host name, an IPv4 address, or an IPv6 address in brackets");
+    if (!c.advertised_host.empty() && !is_address(c.advertised_host + ":1")
+        && !is_address(c.advertised_host))
+      faults_.add("broker.advertisedHost",
+                  "is \"" + c.advertised_host
+                    + "\", but must be a host name, an IPv4 address, or an IPv6 address in "
+                      "brackets, with an optional :port");
+    if (const auto host = node_host_of(c);
+        !c.broker_ip2.empty() && (!is_address(host + ":1") || host == "0.0.0.0" || host == "[::]"))
+      faults_.add("broker.brokerIP2", "is \"" + c.broker_ip2
+                                        + "\", but must be a host name or an IP address that other "
+                                          "nodes can reach, without a port");
     if (c.namesrv_addr.empty() && !values_.has("namesrv"))
       faults_.add(
         "broker.namesrvAddr",
@@ -362,6 +369,7 @@ bool is_address(std::string_view text) {
   auto host = text.substr(0, colon);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') { // IPv6
     host = host.substr(1, host.size() - 2);
+    if (std::ranges::count(host, ':') < 2) return false;
     return port >= 1 && port <= 65'535 && std::ranges::all_of(host, [](unsigned char c) {
              return std::isxdigit(c) || c == ':' || c == '.';
            });

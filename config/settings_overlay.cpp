@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "config/broker_addresses.hpp"
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
 
@@ -67,9 +68,11 @@ constexpr std::string_view live_keys[] = {
   "store.backupAgeMax",
   "store.restoredAt",
   "store.restoredFrom",
+  advertised_host_key,
 };
 
 constexpr std::string_view machine_keys[] = {
+  advertised_host_key,
   "store.backupAgeMax",
   "node.logLevel",
   "broker.controllerAddr",
@@ -111,6 +114,28 @@ read_settings_result overridden(const settings& base, const std::vector<std::str
   std::erase_if(result.faults,
                 [&](const config_fault& fault) { return std::ranges::count(known, fault) > 0; });
   return result;
+}
+
+/// What a value that is set at run time replaces. A client address also ends when the store starts
+/// at another node address, as a restored backup does.
+std::string replaced_value(const config_field& field, const settings& configured) {
+  auto value = to_text(field.get(configured));
+  if (field.path() != advertised_host_key) return value;
+  const auto& broker = configured.broker;
+  return value + " at " + node_host_of(broker) + ":" + std::to_string(broker.listen_port);
+}
+
+std::vector<std::string> with_whole_addresses(std::vector<std::string> assignments,
+                                              broker_config config) {
+  for (auto& one : assignments) {
+    const auto equals = one.find('=');
+    if (equals == std::string::npos) continue;
+    if (auto whole = with_advertised_part(config, one.substr(0, equals), one.substr(equals + 1))) {
+      one.assign(advertised_host_key).append("=").append(*whole);
+      config.advertised_host = std::move(*whole);
+    }
+  }
+  return assignments;
 }
 
 } // namespace
@@ -155,7 +180,7 @@ settings_overlay::outcome settings_overlay::change(const change_settings& wanted
       next.erase(field->path());
     else
       faults.push_back({"", key, "is not a known key", ""});
-  for (const auto& assignment : wanted.assignments) {
+  for (const auto& assignment : with_whole_addresses(wanted.assignments, in_force_.broker)) {
     const auto equals = assignment.find('=');
     const auto* field = field_named(std::string_view{assignment}.substr(0, equals));
     if (field == nullptr || equals == std::string::npos) {
@@ -164,7 +189,7 @@ settings_overlay::outcome settings_overlay::change(const change_settings& wanted
         found.push_back({"", assignment.substr(0, equals), "is not a key of a broker", ""});
       faults.insert(faults.end(), found.begin(), found.end());
     } else if (const auto value = assignment.substr(equals + 1); is_live(*field)) {
-      next[field->path()] = {value, to_text(field->get(configured_))};
+      next[field->path()] = {value, replaced_value(*field, configured_)};
     } else {
       faults.push_back(restart_fault(*field));
     }
@@ -181,7 +206,7 @@ settings_overlay::outcome settings_overlay::settle(const settings& configured, e
     const auto* field = field_named(one.first);
     if (field == nullptr) return true; // of a later release
     const auto value = to_text(field->get(configured));
-    return value != one.second.replaces || value == one.second.value;
+    return replaced_value(*field, configured) != one.second.replaces || value == one.second.value;
   });
   std::vector<std::string> assignments;
   assignments.reserve(wanted.size());

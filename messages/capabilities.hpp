@@ -19,11 +19,12 @@ enum class capability : std::uint8_t {
   zones,                ///< a name server: `register_in_zone`
   replica_probes,       ///< a broker: `probe_replica` and `get_store_findings`
   reachability,         ///< a name server: `report_reach` and `get_name_server_status`
-  quorums,      ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
-  pop_reclaims, ///< a broker: `reclaim_popped`
-  site_reports, ///< a name server: `get_site` and `report_site`
-  learners,     ///< a broker: `learner_request` and `move_site`
-  lag_reports,  ///< a broker: `get_lag` and `remove_group_topic`
+  quorums,         ///< a controller: `report_replica`, `change_replica_set` and `list_replicas`
+  pop_reclaims,    ///< a broker: `reclaim_popped`
+  site_reports,    ///< a name server: `get_site` and `report_site`
+  learners,        ///< a broker: `learner_request` and `move_site`
+  lag_reports,     ///< a broker: `get_lag` and `remove_group_topic`
+  address_mapping, ///< a name server: `advertise_address` and `get_client_addresses`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.

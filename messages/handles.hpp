@@ -5,6 +5,7 @@
 
 #include "messages/access.hpp"
 #include "messages/admin.hpp"
+#include "messages/client_addresses.hpp"
 #include "messages/consuming.hpp"
 #include "messages/controlling.hpp"
 #include "messages/copying.hpp"
@@ -84,6 +85,10 @@ using lag_report_handle =
 
 /// A broker with `capability::scheduled_listing`.
 using scheduled_handle = typed_handle<scheduled_page(list_scheduled)>;
+
+/// A name server with `capability::address_mapping`.
+using address_registry_handle =
+  typed_handle<void(advertise_address), client_addresses(get_client_addresses)>;
 
 /// A name server with `capability::zones`.
 using zone_registry_handle = typed_handle<broker_registered(register_in_zone)>;

@@ -15,6 +15,7 @@
   X(admit_writers)                                                                                 \
   X(adopt_group)                                                                                   \
   X(adopt_messages)                                                                                \
+  X(advertise_address)                                                                             \
   X(all_progress)                                                                                  \
   X(answer_checks)                                                                                 \
   X(append_copy)                                                                                   \
@@ -35,6 +36,7 @@
   X(check_transaction)                                                                             \
   X(check_transactions)                                                                            \
   X(clean_store)                                                                                   \
+  X(client_addresses)                                                                              \
   X(client_tick)                                                                                   \
   X(close_consumer)                                                                                \
   X(close_producer)                                                                                \
@@ -103,6 +105,7 @@
   X(found_offset)                                                                                  \
   X(get_all_progress)                                                                              \
   X(get_broker_status)                                                                             \
+  X(get_client_addresses)                                                                          \
   X(get_cluster_info)                                                                              \
   X(get_committed)                                                                                 \
   X(get_consumer_status)                                                                           \

@@ -7,6 +7,7 @@
 #include "messages/admin.hpp"
 #include "messages/byte_block.hpp"
 #include "messages/client.hpp"
+#include "messages/client_addresses.hpp"
 #include "messages/client_consuming.hpp"
 #include "messages/client_popping.hpp"
 #include "messages/client_producing.hpp"

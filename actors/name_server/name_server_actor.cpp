@@ -63,6 +63,18 @@ caf::error unserved(pointer self, const topic_name& topic) {
                     self->state.routes.why_unserved(topic, self->clock().now()));
 }
 
+caf::result<ordered_route> remoting_route(pointer self, const get_ordered_route& query) {
+  const auto& routes = self->state.routes;
+  auto route = routes.find(query.topic);
+  if (!route && !is_retry_topic(query.topic)) return unserved(self, query.topic);
+  auto found =
+    route
+      ? routes.for_zone({std::move(*route), order_config_of(self->state, query.topic)}, query.zone)
+      : routes.stand_in(query.zone);
+  found.route.brokers = list_client_addresses(self, {}).applied_to(std::move(found.route.brokers));
+  return found;
+}
+
 void publish(pointer self, const std::vector<topic_name>& changed) {
   auto& state = self->state;
   for (const auto& topic : changed) {
@@ -411,11 +423,9 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](const describe_topics& query) -> caf::result<topic_overview> {
       return topic_overview{self->state.routes.describe(query.pattern)};
     },
-    [=](const get_cluster_info&) -> caf::result<cluster_info> {
-      const auto& routes = self->state.routes;
-      const auto now = self->clock().now();
-      return cluster_info{routes.brokers(), routes.missing(now), routes.stopped_slaves(now)};
-    },
+    [=](const get_cluster_info&) { return list_cluster(self); },
+    [=](const advertise_address& request) { take_client_address(self, request); },
+    [=](const get_client_addresses& query) { return list_client_addresses(self, query); },
     [=](expire_silent) { expire(self, config); },
     [=](const admit_writers& wish) {
       const auto topics = self->state.routes.admit_writers(wish.broker, wish.may_write);
@@ -441,13 +451,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       publish(self, {change.topic});
       return name_server_changed{};
     },
-    [=](const get_ordered_route& query) -> caf::result<ordered_route> {
-      auto route = self->state.routes.find(query.topic);
-      if (!route && is_retry_topic(query.topic)) return self->state.routes.stand_in(query.zone);
-      if (!route) return unserved(self, query.topic);
-      return self->state.routes.for_zone(
-        {std::move(*route), order_config_of(self->state, query.topic)}, query.zone);
-    },
+    [=](const get_ordered_route& query) { return remoting_route(self, query); },
     [=](const change_kv_config& change) { return change_kv(self, change); },
     [=](const get_kv_namespace& query) {
       return kv_namespace{self->state.kv.table.entries(query.space)};

@@ -49,7 +49,7 @@ using inbox =
                   responsible_brokers(find_responsible_brokers),
                   responsible_brokers(find_registered_broker)>::
     extend_with<name_server_local_handle, reachability_handle, site_registry_handle,
-                readiness_source_handle>;
+                readiness_source_handle, address_registry_handle>;
 
 struct readiness_state {
   struct peer_link {
@@ -87,6 +87,7 @@ struct name_server_state {
   route_subscriptions subscriptions;
   std::map<broker_key, caf::actor_addr> registrants;
   std::map<caf::actor_addr, capability_set> capabilities; ///< of registrants
+  std::map<caf::actor_addr, mapped_replica> advertised;   ///< by sender
   std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
   std::map<route_subscriptions::subscriber, route_listener_handle> subscribers;
   route_subscriptions::subscriber next_ticket = 1;
@@ -101,6 +102,11 @@ struct name_server_state {
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;
+
+// client_addresses_actor.cpp
+void take_client_address(pointer self, const advertise_address& request);
+cluster_info list_cluster(pointer self);
+client_addresses list_client_addresses(pointer self, const get_client_addresses& request);
 
 // cluster_record_actor.cpp
 void restore_cluster_record(pointer self);

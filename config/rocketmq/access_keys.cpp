@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "config/broker_addresses.hpp"
 #include "config/config_check.hpp"
 #include "config/field_table.hpp"
 #include "config/nearest_name.hpp"
@@ -199,7 +200,7 @@ void translate_access(apache_file& file, role of) {
 
 std::string peer_access_problem(const settings& values) {
   const auto& broker = values.broker;
-  const auto& host = broker.advertised_host.empty() ? broker.broker_ip1 : broker.advertised_host;
+  const auto host = node_host_of(broker);
   if (!values.has("broker") || !broker.authenticates() || values.node.trusted_network
       || values.node.cluster_tls.mode != cluster_tls_mode::off || is_loopback(host))
     return {};

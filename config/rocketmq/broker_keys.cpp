@@ -27,12 +27,25 @@ void set_name(apache_file& file, store_place& store) {
   file.set("broker.brokerName", derived(file, store, "brokerName", fresh));
 }
 
+/// Apache replicates over a port of its own, on all interfaces. Here nodes use the clients' port.
+void drop_unbound_node_host(apache_file& file, const std::string& bound) {
+  const auto given = file.text("brokerIP2");
+  const bool is_bound =
+    bound == "::" || bound == given || (bound == "0.0.0.0" && given.find(':') == std::string::npos);
+  if (given.empty() || (is_bound && given != "0.0.0.0" && given != "::")) return;
+  file.translate_override("brokerIP2");
+  file.set("broker.brokerIP2", "");
+  file.note("brokerIP2",
+            "is not used, because the broker listens at " + bound + "; other nodes dial brokerIP1");
+}
+
 /// Returns host:port.
 std::string set_address(apache_file& file, const std::string& own_address) {
   const auto given = file.text("brokerIP1");
   const auto host = host_with_brackets(given.empty() ? own_address : given);
   const bool is_ipv6 = host.starts_with('[');
   const auto bound = set_bind_address(file, "broker", is_ipv6 ? "::" : "0.0.0.0");
+  drop_unbound_node_host(file, bound);
   file.translate_override("brokerIP1");
   file.set("broker.brokerIP1", is_ipv4(host) ? host : file.around.ipv4_of(host));
   // A loopback address is usual for a container with a port mapping.

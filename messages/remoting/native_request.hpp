@@ -24,6 +24,10 @@ inline constexpr std::string_view native_type_field = "type";
 /// The broker passes the request on to its controller at this address.
 inline constexpr std::string_view native_controller_field = "controller";
 
+/// In the response to `get_cluster_info`: pairs of a node and a client address, all separated by
+/// blanks.
+inline constexpr std::string_view client_addresses_field = "clientAddresses";
+
 /// Strings and lists in a request. It keeps what a request takes in memory near its size.
 inline constexpr std::size_t native_request_sequences_max = 250'000;
 

@@ -4,6 +4,7 @@
 
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/drain_rules.hpp"
+#include "config/broker_addresses.hpp"
 #include "config/cluster_changes.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -93,6 +94,12 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
   trial.only_checks = true;
   for (auto& one : result.replicas)
     one.changes = operate<settings_changed>(cluster, one.broker, trial).changes;
+  const auto gets_address = [](const auto& one) {
+    return std::ranges::count(one.changes, advertised_host_key, &setting_change::key) > 0;
+  };
+  if (!wanted.assignments.empty() && result.replicas.size() > 1
+      && std::ranges::any_of(result.replicas, gets_address))
+    refuse(errc::invalid_parameter, "each replica has its own advertisedHost; name one with --at");
   if (wanted.only_checks) return result;
   std::map<std::string, std::string> records;
   if (where.broker.empty() && address.empty()) records = cluster_records(cluster, wanted, result);

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "config/broker_addresses.hpp"
 #include "config/field_table.hpp"
 #include "runtime/net/certificate.hpp"
 #include "runtime/net/dial.hpp"
@@ -25,9 +26,7 @@ void add_dialed_hosts(const std::vector<std::string>& addresses, const std::stri
       hosts.insert(dialed->host);
 }
 
-std::string host_of_broker(const broker_config& broker) {
-  const auto& host = broker.advertised_host;
-  if (host.empty()) return broker.broker_ip1;
+std::string certified_host(const std::string& host) {
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 
@@ -51,7 +50,9 @@ std::optional<std::string> folder_of(const std::string& certificate, const std::
 std::vector<std::string> hosts_of_node(const settings& node, const std::vector<settings>& all) {
   std::set<std::string> hosts{default_node_name, "localhost", "127.0.0.1", "::1"};
   if (node.has("broker"))
-    hosts.insert({node.broker.broker_ip1, node.broker.bind_address, host_of_broker(node.broker)});
+    hosts.insert({node.broker.broker_ip1, node.broker.bind_address,
+                  certified_host(client_host_of(node.broker)),
+                  certified_host(node_host_of(node.broker))});
   if (node.has("console")) hosts.insert(node.console.bind_address);
   if (const auto& server = node.name_server; node.has("namesrv")) {
     hosts.insert(server.bind_address);
@@ -84,7 +85,7 @@ std::vector<std::string> name_servers_of(const std::vector<settings>& all) {
   for (const auto& node : all) {
     if (!node.has("namesrv")) continue;
     auto host = node.name_server.bind_address;
-    if (is_wildcard(host)) host = host_of_broker(node.broker);
+    if (is_wildcard(host)) host = certified_host(client_host_of(node.broker));
     if (host.find(':') != std::string::npos) host = std::string{"["}.append(host).append("]");
     found.insert(host + ":" + std::to_string(node.name_server.listen_port));
   }

@@ -20,6 +20,7 @@
 #include "messages/type_ids.hpp"
 #include "runtime/net/advertised_requests.hpp"
 #include "runtime/net/basp_scribe.hpp"
+#include "runtime/net/broker_dialing_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/refusal_log.hpp"
@@ -214,6 +215,7 @@ struct connector_state {
   template <class Link>
   using dials = std::map<std::string, std::vector<caf::typed_response_promise<Link>>>;
   std::tuple<dials<name_server_link>, dials<broker_link>, dials<controller_link>> open_dials;
+  broker_dialing brokers; ///< a node tells it of no name server
 };
 
 using node_connector_inbox = connector_handle::extend_with<proxy_owner>;
@@ -237,14 +239,27 @@ caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& 
   auto& waiting = (*open)[to.address];
   waiting.push_back(promise);
   if (waiting.size() > 1) return promise;
-  const auto respond = [open, address = to.address](auto outcome) {
+  const auto respond = [open, address = to.address](const caf::expected<Link>& outcome) {
     const auto ended = open->extract(address);
     for (auto& one : ended.mapped())
-      one.deliver(decltype(outcome){outcome});
+      outcome ? one.deliver(Link{*outcome}) : one.deliver(caf::error{outcome.error()});
   };
-  const dial_job job{terms, self->ctrl(), was_apache};
-  make_request(self, self->spawn<caf::detached>(dialer_actor, job), caf::infinite, to)
-    .then([=](const Link& link) { respond(link); }, [=](const caf::error& why) { respond(why); });
+  const auto dial_at = [=](const std::string& address,
+                           const std::function<void(const caf::expected<Link>&)>& then) {
+    const dial_job job{terms, self->ctrl(), was_apache};
+    make_request(self, self->spawn<caf::detached>(dialer_actor, job), caf::infinite,
+                 Connect{address})
+      .then([=](const Link& link) { then(link); }, [=](const caf::error& why) { then(why); });
+  };
+  if constexpr (std::is_same_v<Link, broker_link>)
+    self->state.brokers.connect(self, to.address, dial_at, respond);
+  else if constexpr (std::is_same_v<Link, name_server_link>)
+    dial_at(to.address, [=](const caf::expected<Link>& link) {
+      if (link && !terms->is_for_node) self->state.brokers.add_name_server(self, to.address, *link);
+      respond(link);
+    });
+  else
+    dial_at(to.address, respond);
   return promise;
 }
 

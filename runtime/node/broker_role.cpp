@@ -16,6 +16,7 @@
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/security/keeper_requests.hpp"
 #include "actors/support/log.hpp"
+#include "config/broker_addresses.hpp"
 #include "config/settings.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/text_checksum.hpp"
@@ -255,8 +256,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   auto role = std::unique_ptr<broker_role>{new broker_role{std::make_unique<parts>(system)}};
   auto& inside = *role->parts_;
   inside.port = reserved->port();
-  const auto& host = config.advertised_host.empty() ? config.broker_ip1 : config.advertised_host;
-  inside.address = host + ":" + std::to_string(inside.port);
+  inside.address = node_host_of(config) + ":" + std::to_string(inside.port);
   const auto& root = config.store.store_path_root_dir;
   auto tier = open_tier(config, tier_use::serve);
   if (!tier) return tier.error();

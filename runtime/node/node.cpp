@@ -13,6 +13,7 @@
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/support/log.hpp"
+#include "config/broker_addresses.hpp"
 #include "config/config_check.hpp"
 #include "messages/type_ids.hpp"
 #include "runtime/metrics/figures_desk.hpp"
@@ -57,10 +58,11 @@ std::string local_address(const std::string& bind_address, std::uint16_t port) {
 }
 
 /// Whether this name server knows the broker's address.
-bool knows(const cluster_info& info, const std::string& address) {
+bool knows(const cluster_info& info, const std::string& address, const broker_config& config) {
+  const auto for_clients = client_address_of(config, address); // some name servers take no other
   for (const auto& route : info.brokers)
     for (const auto& [id, reached_at] : route.addresses)
-      if (reached_at == address) return true;
+      if (reached_at == address || reached_at == for_clients) return true;
   return false;
 }
 
@@ -225,11 +227,11 @@ private:
       grpc_sessions_of(*system_, name_server_),
       {follower_sessions, proxy_sessions(), forwarding_, site_greeting::purpose::client,
        port_.other_site});
-    name_server_port_ =
-      value_or_fail(publish(*system_, name_server_, config_.name_server->bind_address,
-                            config_.name_server->listen_port, {route_clients_.take, port_.link},
-                            {capability::replica_registration, capability::zones,
-                             capability::reachability, capability::site_reports}));
+    name_server_port_ = value_or_fail(
+      publish(*system_, name_server_, config_.name_server->bind_address,
+              config_.name_server->listen_port, {route_clients_.take, port_.link},
+              {capability::replica_registration, capability::zones, capability::reachability,
+               capability::site_reports, capability::address_mapping}));
     report_->watch(caf::actor_cast<caf::strong_actor_ptr>(name_server_), "name server");
     log::info("name-server-ready", "name server serves at ",
               log::as{"address", name_server_address()});
@@ -330,8 +332,11 @@ private:
     while (!servers.empty() && std::chrono::steady_clock::now() < deadline) {
       bool registered = false;
       self->request(servers.front(), registration_limit, get_cluster_info{})
-        .receive([&](const cluster_info& info) { registered = knows(info, broker_->address()); },
-                 [&](const caf::error&) { servers.clear(); });
+        .receive(
+          [&](const cluster_info& info) {
+            registered = knows(info, broker_->address(), *config_.broker);
+          },
+          [&](const caf::error&) { servers.clear(); });
       if (const auto failure = report_->happened()) throw node_failed(*failure);
       if (registered || broker_->counters()->is_learner) return;
       std::this_thread::sleep_for(std::chrono::milliseconds{1});

@@ -141,7 +141,7 @@ TEST_CASE("settings_overlay: entries are read as they were written, and other te
 
 TEST_CASE("settings_overlay: every live key names a field") {
   // The length of the list of live keys: a misspelt one would match no field.
-  CHECK(std::ranges::count_if(field_table(), is_live) == 56);
+  CHECK(std::ranges::count_if(field_table(), is_live) == 57);
 }
 
 } // namespace settings_overlay_test

@@ -16,6 +16,7 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "config/broker_addresses.hpp"
 
 namespace cafmq::front_door {
 
@@ -27,6 +28,8 @@ struct route_desk {
     std::uint64_t generation = 0;
     bool takes_changes = false;
     bool takes_zones = false;
+    bool takes_client_address = false;
+    std::string registered_address{};
     std::optional<data_version> told{}; ///< of the topics; nullopt: it needs all
     std::set<topic_name> changed{};     ///< since then
   };
@@ -34,6 +37,7 @@ struct route_desk {
   registration_table registrations;
   std::map<std::string, link> name_servers; ///< linked ones, by address
   std::uint64_t next_generation = 1;
+  bool was_mapped = false; ///< the client address has differed from the node address
 
   topic_watch_table watches;
   std::map<topic_watch_table::watcher, consumer_group_handle> watchers;
@@ -161,7 +165,8 @@ void do_one(pointer self, const dial_name_server& what) {
         log::info("name-server-linked", "connected to name server ", log::as{"address", address});
         desk.name_servers[address] = {link.handle, desk.next_generation++,
                                       link.capabilities.has(capability::replica_registration),
-                                      link.capabilities.has(capability::zones)};
+                                      link.capabilities.has(capability::zones),
+                                      link.capabilities.has(capability::address_mapping)};
         self->monitor(link.handle);
         carry_out(self, desk.registrations.linked(address, self->clock().now()));
       },
@@ -185,7 +190,7 @@ register_replica registration(const state& broker, const route_desk::link& to) {
   register_replica result{{{broker.config.broker_cluster_name},
                            {broker.config.broker_name},
                            registered_id(broker),
-                           broker.parts.address,
+                           to.registered_address,
                            version,
                            to.told ? std::vector<topic_config>{} : topics.all(),
                            broker.parts.identity.id,
@@ -226,6 +231,27 @@ void take_cluster_topics(pointer self, const std::vector<topic_config>& topics) 
                now - *desk.registered_at >= self->state.config.register_name_server_period);
 }
 
+void send_unregistration(pointer self, const route_desk::link& to) {
+  const auto& broker = self->state;
+  self->send(to.handle, unregister_broker{{broker.config.broker_cluster_name},
+                                          {broker.config.broker_name},
+                                          broker.routes->registered_as,
+                                          to.registered_address});
+}
+
+/// Apache's name servers and those of earlier releases keep one address, which must serve clients.
+void prepare_addresses(pointer self, route_desk::link& to) {
+  const auto& for_nodes = self->state.parts.address;
+  const auto for_clients = client_address_of(self->state.config, for_nodes);
+  self->state.routes->was_mapped |= for_clients != for_nodes;
+  if (to.takes_client_address && self->state.routes->was_mapped)
+    self->send(caf::actor_cast<address_registry_handle>(to.handle), advertise_address{for_clients});
+  const auto& address = to.takes_client_address ? for_nodes : for_clients;
+  if (!to.registered_address.empty() && to.registered_address != address)
+    send_unregistration(self, to);
+  to.registered_address = address;
+}
+
 /// In the newest form that the name server knows.
 pending_response<broker_registered> send_registration(pointer self, const route_desk::link& to,
                                                       register_replica request) {
@@ -244,6 +270,7 @@ void do_one(pointer self, const announce_broker& what) {
   if (link == desk.name_servers.end()) return;
   auto address = what.address;
   auto generation = link->second.generation;
+  prepare_addresses(self, link->second);
   desk.registered_as = registered_id(self->state);
   auto& to = link->second;
   auto request = registration(self->state, to);
@@ -440,10 +467,7 @@ void unregister(pointer self) {
   for (const auto& [address, link] : std::exchange(broker.routes->name_servers, {})) {
     self->demonitor(link.handle.address());
     if (broker.stops_owing && is_master(broker)) continue;
-    self->send(link.handle, unregister_broker{{broker.config.broker_cluster_name},
-                                              {broker.config.broker_name},
-                                              broker.routes->registered_as,
-                                              broker.parts.address});
+    send_unregistration(self, link);
   }
 }
 

@@ -28,6 +28,7 @@ void obey_settings(pointer self, const std::function<void()>& then) {
   broker.parts.gauge->set_limit(now.store.send_bytes_in_flight_max);
   revoke_all_reads(broker);
   tend_drain(self);
+  if (now.advertised_host != before.advertised_host) announce_topics(self);
   if (now.broker_permission != before.broker_permission) {
     for (const auto& topic : topics_of(broker).all())
       topic_became(self, topic.topic);

@@ -5,6 +5,7 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <functional>
 #include <optional>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,7 @@ struct name_server_state {
   routing mode = routing::extended;
   connection_watch connection;
   topic_name heartbeat_topic; ///< empty: the client waits for no route
+  bool has_client_addresses = false;
 };
 
 using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again),
@@ -80,6 +82,21 @@ void ask_server(server_pointer self, caf::typed_response_promise<Reply> promise,
             });
 }
 
+/// Routes have client addresses already, but tools dial the replicas of a `cluster_info`.
+void share_client_addresses(server_pointer self, const cluster_info& cluster,
+                            const command& answer) {
+  client_addresses found;
+  if (const auto* text = answer.find(remoting::client_addresses_field)) {
+    std::istringstream pairs{std::string{*text}};
+    for (std::string node, client; pairs >> node >> client;)
+      found.replicas[node].client_address = client;
+  }
+  self->state.has_client_addresses |= !found.replicas.empty();
+  if (!self->state.has_client_addresses || cluster.brokers.empty()) return;
+  self->send(caf::actor_cast<typed_handle<void(client_addresses)>>(self->state.routes),
+             std::move(found));
+}
+
 /// CafMQ's name servers also tell what is missing. Others are asked with `otherwise`.
 template <class Reply, class Request, class Read>
 void ask_natively(server_pointer self, caf::typed_response_promise<Reply> promise,
@@ -87,6 +104,8 @@ void ask_natively(server_pointer self, caf::typed_response_promise<Reply> promis
   send_call(self, native_call(request),
             [=, promise = std::move(promise)](const command& answer) mutable {
               auto found = remoting::native_reply_in<Reply>(answer);
+              if constexpr (std::is_same_v<Reply, cluster_info>)
+                if (found) share_client_addresses(self, *found, answer);
               if (found || code_of(found.error()) != errc::not_supported)
                 return fulfil(promise, std::move(found));
               ask_server(self, promise, {otherwise}, read);

@@ -25,10 +25,11 @@ struct remoting_connector_state {
   std::map<caf::actor_id, name_server_handle> name_servers;
   std::map<caf::actor_id, route_listener> brokers;
   std::map<caf::actor_id, std::string> addresses; ///< of `brokers`
+  client_addresses mapped;
 };
 
-using connector_inbox =
-  extended_handle<connector_handle, void(route_polled), relay_list(list_relays)>;
+using connector_inbox = extended_handle<connector_handle, void(route_polled),
+                                        void(client_addresses), relay_list(list_relays)>;
 using connector_pointer = connector_inbox::stateful_pointer<remoting_connector_state>;
 
 name_server_link add_name_server(connector_pointer self, const line_maker& line) {
@@ -107,9 +108,10 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
         self, to.address, [=](const line_maker& line) { return add_name_server(self, line); });
     },
     [=](const connect_broker& to) {
+      const auto address = self->state.mapped.address_for(to.address);
       return connect_proxy<broker_link>(
-        self, parse_endpoint(to.address).address,
-        [=](const line_maker& line) { return add_broker(self, to.address, line); });
+        self, parse_endpoint(address).address,
+        [=](const line_maker& line) { return add_broker(self, address, line); });
     },
     [=](const connect_controller& to) {
       return controller_link{spawn_remote_controller(self->system(), to.address,
@@ -121,6 +123,7 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
         result.brokers.push_back(caf::actor_cast<relay_handle>(broker));
       return result;
     },
+    [=](client_addresses& now) { self->state.mapped = std::move(now); },
     [=](const route_polled& polled) { share_route(self, polled); },
   };
 }

@@ -116,6 +116,34 @@ void find_route(pointer self, const answer_slip& to, const get_ordered_route& qu
   });
 }
 
+template <class OnReply>
+void ask_with_addresses(pointer self, const answer_slip& to, OnReply on_reply) {
+  make_request(self, caf::actor_cast<address_registry_handle>(self->state.parts.name_server),
+               caf::infinite, get_client_addresses{true})
+    .then(on_reply, [=](const caf::error& why) { refuse(self, to, why); });
+}
+
+void show_cluster(pointer self, const answer_slip& to,
+                  std::string (*body_of)(const cluster_info&)) {
+  ask_with_addresses(self, to, [=](const client_addresses& found) {
+    auto cluster = found.cluster;
+    cluster.brokers = found.applied_to(std::move(cluster.brokers));
+    reply(self, to, {}, body_of(cluster));
+  });
+}
+
+/// CafMQ's tools compare the node addresses with those that controllers and replicas report.
+void show_cluster_natively(pointer self, const answer_slip& to) {
+  ask_with_addresses(self, to, [=](const client_addresses& found) {
+    remoting::answer what;
+    std::string pairs;
+    for (const auto& [address, one] : found.replicas)
+      pairs.append(address).append(" ").append(one.client_address).append(" ");
+    if (!pairs.empty()) what.fields = {{remoting::client_addresses_field, std::move(pairs)}};
+    reply(self, to, what, remoting::encode_native(found.cluster));
+  });
+}
+
 // -- changes ----------------------------------------------------------------------------------
 
 void when_permitted(pointer self, const command& request, const answer_slip& to,
@@ -321,6 +349,8 @@ void serve_native(pointer self, const command& request, const answer_slip& to) {
     wanted.topics.resize(std::min(wanted.topics.size(), announced_topics_max));
     self->send(self->state.parts.name_server, std::move(wanted));
     reply(self, to, {});
+  } else if constexpr (std::is_same_v<Request, get_cluster_info>) {
+    show_cluster_natively(self, to);
   } else {
     using reply_type = reply_to<name_server_handle, Request>;
     ask<reply_type>(self, to, *message,
@@ -357,10 +387,8 @@ void serve(pointer self, const command& request, const answer_slip& to) {
       close_unless_ready(self);
       return find_route(self, to, query);
     }
-    case request_code::get_cluster_info:
-      return ask<cluster_info>(self, to, get_cluster_info{}, remoting::cluster_body);
-    case request_code::get_system_names:
-      return ask<cluster_info>(self, to, get_cluster_info{}, remoting::system_names_body);
+    case request_code::get_cluster_info: return show_cluster(self, to, remoting::cluster_body);
+    case request_code::get_system_names: return show_cluster(self, to, remoting::system_names_body);
     case request_code::close_to_writers: return change_writers(self, request, to, false);
     case request_code::open_to_writers: return change_writers(self, request, to, true);
     case request_code::get_all_topics:

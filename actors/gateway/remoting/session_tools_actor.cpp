@@ -5,6 +5,7 @@
 
 #include "actors/gateway/attribute_check.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "config/broker_addresses.hpp"
 #include "config/rocketmq/java_properties.hpp"
 #include "messages/admin.hpp"
 #include "messages/remoting/bodies.hpp"
@@ -169,7 +170,7 @@ void change_broker_settings(session_pointer self, const command& request,
   change_settings wanted;
   if (!is_permitted(self, to, wanted)) return;
   for (const auto& one : rocketmq::parse_java_properties(request.body))
-    wanted.assignments.push_back(one.key + "=" + one.value);
+    wanted.assignments.push_back(live_key_for_apache(one.key) + "=" + one.value);
   ask_broker(self, to, std::move(wanted), [=](const settings_changed&) { answer(self, to, {}); });
 }
 

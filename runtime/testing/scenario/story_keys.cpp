@@ -31,8 +31,8 @@ constexpr std::int64_t duration_max = 100'000 * duration_units[1].microseconds;
 
 bool is_setting(std::string_view key) {
   constexpr std::string_view chosen[] = {
-    "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "bindAddress", "listenPort",
-    "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
+    "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "brokerIP2", "bindAddress",
+    "listenPort", "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
     "siteName", "otherSiteNamesrvAddr",
     // Scenarios have no second port, and the keys `users` and `tls` set the others.

@@ -1,0 +1,35 @@
+#include <caf/actor_cast.hpp>
+
+#include "actors/name_server/name_server_state_actor.hpp"
+
+namespace cafmq::name_server {
+
+void take_client_address(pointer self, const advertise_address& request) {
+  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (!sender) return;
+  // The sender may never register, so it is not monitored.
+  std::erase_if(self->state.advertised, [&](const auto& one) {
+    return one.first == sender || !caf::actor_cast<caf::strong_actor_ptr>(one.first);
+  });
+  self->state.advertised[sender] = {request.client_address, to_string(sender.node())};
+}
+
+cluster_info list_cluster(pointer self) {
+  const auto& routes = self->state.routes;
+  const auto now = self->clock().now();
+  return {routes.brokers(), routes.missing(now), routes.stopped_slaves(now)};
+}
+
+client_addresses list_client_addresses(pointer self, const get_client_addresses& request) {
+  const auto& state = self->state;
+  client_addresses result;
+  if (request.with_cluster) result.cluster = list_cluster(self);
+  if (state.advertised.empty()) return result;
+  for (const auto& [member, registrant] : state.registrants)
+    if (const auto found = state.advertised.find(registrant);
+        found != state.advertised.end() && found->second.client_address != member.address)
+      result.replicas[member.address] = found->second;
+  return result;
+}
+
+} // namespace cafmq::name_server

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "messages/name_server.hpp"
+
+// Native routes name a replica by its node address. Behind NAT or a port mapping, clients dial
+// another one.
+
+namespace cafmq {
+
+/// A broker sends it before each registration, once its two addresses have differed.
+struct advertise_address {
+  std::string client_address;
+};
+CAFMQ_INSPECT(advertise_address, client_address)
+
+/// Response: `client_addresses`.
+struct get_client_addresses {
+  bool with_cluster = false;
+};
+CAFMQ_INSPECT(get_client_addresses, with_cluster)
+
+struct mapped_replica {
+  std::string client_address;
+  std::string process; ///< CAF's node id, by which a client knows that it has reached this replica
+};
+CAFMQ_INSPECT(mapped_replica, client_address, process)
+
+struct client_addresses {
+  /// By node address. Only registered replicas whose two addresses differ.
+  std::map<std::string, mapped_replica> replicas{};
+  cluster_info cluster{}; ///< if requested; with node addresses
+
+  std::string address_for(const std::string& node_address) const {
+    const auto found = replicas.find(node_address);
+    return found == replicas.end() ? node_address : found->second.client_address;
+  }
+
+  std::vector<broker_route> applied_to(std::vector<broker_route> brokers) const {
+    for (auto& broker : brokers)
+      for (auto& [id, address] : broker.addresses)
+        address = address_for(address);
+    return brokers;
+  }
+};
+CAFMQ_INSPECT(client_addresses, replicas, cluster)
+
+} // namespace cafmq
