@@ -148,6 +148,8 @@ struct broker_config {
   /// It copies confirmed records, is never waited for or elected, and serves no client. With two
   /// sites it is only the first role: the store remembers each move.
   bool async_learner = false;
+  /// An empty site cannot tell a new cluster from lost disks, so it asks the other site first.
+  bool awaits_other_site = false;
   /// With two sites: the name of this one, and the name servers of the other.
   std::string site_name{};
   std::vector<std::string> other_site_namesrv_addr{};

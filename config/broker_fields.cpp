@@ -177,6 +177,10 @@ void add_replication(field_builder<broker_config>& f) {
          "With two sites: the name of this broker's site, as cafmq site promote takes it.");
   f.addresses("otherSiteNamesrvAddr", &config::other_site_namesrv_addr,
               "With two sites: the name servers of the other one. Set it in both sites.");
+  f.flag("awaitOtherSite", &config::awaits_other_site,
+         "With two sites: while all stores of this broker name in this site are empty, it gets no "
+         "master until a replica in the other site has reported. A site that has lost its disks "
+         "then never starts as a new cluster.");
   f.flag("enableSlaveActingMaster", &config::enable_slave_acting_master,
          "While the master is down, this slave serves consumers.");
   f.flag("slaveReadEnable", &config::slave_read_enable,

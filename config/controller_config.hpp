@@ -28,6 +28,8 @@ struct controller_config {
   bool enable_elect_unclean_master = false;
   /// With an empty disk it waits until running controllers add it, and ignores `controller_peers`.
   bool joins = false;
+  /// A broker name that the controllers do not know gets a master when so many replicas run.
+  std::int32_t initial_replicas = 1;
 };
 
 } // namespace cafmq

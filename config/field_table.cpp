@@ -144,6 +144,10 @@ void add_controller_fields(std::vector<config_field>& table) {
            "When the controller leader is silent for this time, the others elect a new one.");
   f.number("heartbeatInterval", &config::heartbeat_interval, "ms", 10, day_ms,
            "How often the controller leader sends heartbeats to the others.");
+  f.number("initialReplicas", &config::initial_replicas, "", 1, 100,
+           "A broker name that the controllers do not know gets its first master when this many "
+           "replicas run. Set it to their number: then controllers that have lost their state "
+           "elect no empty replica while the one with the messages is down.");
   f.flag("enableElectUncleanMaster", &config::enable_elect_unclean_master,
          "When no replica with all acknowledged messages is left, an out-of-sync replica is "
          "elected, and the messages that it lacks are lost. When off, sends wait until an in-sync "

@@ -379,8 +379,9 @@ void log_problems(controller_pointer self) {
 void start(controller_pointer self) {
   auto& state = self->state;
   const auto& config = state.config;
-  state.course.emplace(
-    state.agreed, reign_course::rules{config.master_lease, config.enable_elect_unclean_master});
+  state.course.emplace(state.agreed,
+                       reign_course::rules{config.master_lease, config.enable_elect_unclean_master,
+                                           config.initial_replicas});
   if (const auto problem = open_generation(self)) {
     log::error("controller-failed", "controller ", config.controller_id,
                " cannot start: ", sentence(problem));

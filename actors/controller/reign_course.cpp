@@ -315,7 +315,8 @@ std::optional<begin_reign> reign_course::first_reign(const name_state& name, tim
     std::ranges::any_of(name.members, [](const auto& one) { return has_log(one.second.report); });
   const auto wait = has_logs ? rules_.lease + lease_margin() : rules_.lease / 4;
   const auto* master = best(nullptr, name, now);
-  if (now < name.first_heard + wait || master == nullptr || !unheard_peers(name, now).empty())
+  if (now < name.first_heard + wait || master == nullptr || !unheard_peers(name, now).empty()
+      || absent_replicas(name, now) > 0)
     return std::nullopt;
   return reign_of(*master, nullptr, name);
 }

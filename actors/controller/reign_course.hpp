@@ -29,7 +29,8 @@ public:
 
   struct rules {
     milliseconds lease{2'000};
-    bool may_elect_unclean = false; ///< one that is not in sync, when nobody else is left
+    bool may_elect_unclean = false;    ///< one that is not in sync, when nobody else is left
+    std::int32_t initial_replicas = 1; ///< that must run before a broker name's first election
   };
 
   reign_course(const reign_register& agreed, rules by) : agreed_(agreed), rules_(by) {}
@@ -201,6 +202,8 @@ private:
   /// Before the first reign: replicas that are not running, and that the others have known or that
   /// have reported a longer log.
   std::vector<std::string> unheard_peers(const name_state& name, time_point now) const;
+  /// Before the first reign: how many more replicas must run. Empty stores know no peers.
+  std::int64_t absent_replicas(const name_state& name, time_point now) const;
   /// The in-sync replicas that are not running, if all running ones may have old copies of their
   /// stores. If the best one is known to have, also those that were not in sync.
   std::vector<std::string> unheard_in_sync(const registered_reign& former, const name_state& name,

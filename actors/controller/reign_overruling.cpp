@@ -52,6 +52,17 @@ std::vector<std::string> reign_course::unheard_peers(const name_state& name, tim
   return result;
 }
 
+std::int64_t reign_course::absent_replicas(const name_state& name, time_point now) const {
+  if (rules_.may_elect_unclean) return 0;
+  std::int64_t result = rules_.initial_replicas;
+  for (const auto& [id, one] : name.members) {
+    if (!lives(one, now)) continue;
+    if (one.standing.is_master) return 0;
+    --result;
+  }
+  return std::max<std::int64_t>(0, result);
+}
+
 std::vector<std::string> reign_course::unheard_in_sync(const registered_reign& former,
                                                        const name_state& name,
                                                        time_point now) const {
@@ -88,8 +99,13 @@ std::string reign_course::waiting_problem(const broker_name& broker, const name_
   const auto unheard =
     agreed == nullptr ? unheard_peers(name, now) : unheard_in_sync(*agreed, name, now);
   const auto* candidate = best(agreed, name, now);
-  if (unheard.empty() || candidate == nullptr) return {};
-  return broker.value + " has no master: replica " + names_of(unheard)
+  const auto absent = agreed == nullptr ? absent_replicas(name, now) : 0;
+  if ((unheard.empty() && absent == 0) || candidate == nullptr) return {};
+  const auto awaited =
+    unheard.empty() ? "its first election needs " + std::to_string(rules_.initial_replicas)
+                        + " replicas (controller.initialReplicas), because one that is not running"
+                    : "replica " + names_of(unheard);
+  return broker.value + " has no master: " + awaited
          + " may have messages that the running ones lack. Start it, or accept their loss with "
          + force_command(broker.value, std::to_string(candidate->report.member),
                          candidate->report.address);

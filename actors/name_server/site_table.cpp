@@ -12,6 +12,13 @@ namespace {
 constexpr std::size_t entries_max = 10'000;
 constexpr std::size_t other_name_servers_max = 9;
 
+/// One broker name that waits, such as a new one, must not turn away the clients of the others.
+bool awaits_other_site(const std::vector<site_replica>& site) {
+  return !site.empty() && std::ranges::all_of(site, [](const site_replica& one) {
+    return one.problem == awaited_site_problem;
+  });
+}
+
 } // namespace
 
 bool site_table::hear(report_site report, time_point now) {
@@ -89,6 +96,8 @@ std::string site_table::obstacle(time_point now) const {
   if (replicas.empty()) return record_.site.empty() ? "" : standby_obstacle(record_.site);
   const auto& site = replicas.front().site;
   if (is_standby(replicas)) return standby_obstacle(site);
+  if (awaits_other_site(replicas))
+    return "site " + site + " is empty, and waits for the other site";
   const bool lacks_master = std::ranges::any_of(replicas, [&](const site_replica& one) {
     return is_running(one) && master_in(replicas, one.broker) == nullptr;
   });
@@ -104,7 +113,7 @@ const standby_record& site_table::review(bool has_brokers, time_point now) {
     record_.site = replicas.front().site;
   else if (has_brokers || !replicas.empty())
     record_ = {};
-  if (record_.site.empty() || !active_name_server(now).empty())
+  if ((record_.site.empty() && !awaits_other_site(replicas)) || !active_name_server(now).empty())
     stranded_since_.reset();
   else if (!stranded_since_)
     stranded_since_ = now;

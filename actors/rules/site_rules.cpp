@@ -47,6 +47,17 @@ wall_time_ms known_choice(const site_replica& self, const site_view& sites) {
                                                     self.broker, self.role.generation));
 }
 
+bool has_log_of(const std::vector<site_replica>& site, const broker_name& broker) {
+  return std::ranges::any_of(
+    site, [&](const site_replica& one) { return one.broker == broker && one.log_end.value > 0; });
+}
+
+/// Without an operator's decision.
+bool would_begin_empty(const site_replica& self, const site_view& sites) {
+  return self.role.is_active && known_choice(self, sites) == 0 && self.log_end.value == 0
+         && !has_log_of(sites.own, self.broker);
+}
+
 /// The other site has no lower generation, but was given up since. The master begins a higher one,
 /// and its slaves wait for that. nullopt: that is not the case.
 std::optional<site_step> step_over_abandoned(const site_replica& self, const site_view& sites) {
@@ -173,11 +184,12 @@ bool is_overruled(const site_replica& self, const site_view& sites) {
 }
 
 bool is_wiped(const site_replica& self, const site_view& sites) {
-  const auto has_log = [&](const site_replica& one) {
-    return one.broker == self.broker && one.log_end.value > 0;
-  };
-  return self.role.is_active && known_choice(self, sites) == 0 && !has_log(self)
-         && std::ranges::none_of(sites.own, has_log) && std::ranges::any_of(sites.other, has_log);
+  return would_begin_empty(self, sites) && has_log_of(sites.other, self.broker);
+}
+
+bool may_be_wiped(const site_replica& self, const site_view& sites) {
+  return would_begin_empty(self, sites)
+         && std::ranges::count(sites.other, self.broker, &site_replica::broker) == 0;
 }
 
 newest_move newest_move_in(const site_view& sites) {

@@ -54,6 +54,12 @@ bool is_overruled(const site_replica& self, const site_view& sites);
 /// Whether this site has lost all its stores of a broker name, and the other one has a copy. It
 /// must not begin an empty log then, unless an operator has chosen it since.
 bool is_wiped(const site_replica& self, const site_view& sites);
+/// Whether this site's stores of a broker name are empty, and those of the other site are unknown.
+bool may_be_wiped(const site_replica& self, const site_view& sites);
+/// The `site_replica::problem` of a replica that waits for this reason. Name servers recognize it.
+inline constexpr std::string_view awaited_site_problem =
+  "this site's stores are empty, and the other site has not reported whether it has a copy; start "
+  "or reconnect it, or turn broker.awaitOtherSite off to begin empty";
 
 struct newest_move {
   std::int64_t generation = 0;

@@ -95,6 +95,7 @@ class Chart(unittest.TestCase):
         objects = render(f"--values={CHART}/values-production.yaml")
         broker = configuration(objects, "broker")["broker"]
         self.assertEqual((broker["brokerRole"], broker["minInSyncReplicas"], broker["autoCreateTopicEnable"]), ("SYNC_MASTER", 2, False))
+        self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], 3)
         for name in ("broker-a", "name-server"):
             self.assertEqual(objects[f"StatefulSet/cafmq-{name}"]["spec"]["replicas"], 3)
             rules = pod(objects, name)["spec"]["affinity"]["podAntiAffinity"]

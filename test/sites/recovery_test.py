@@ -14,7 +14,7 @@ from harness.waiting import wait_for
 class SmallSites(Cluster):
     """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
 
-    def boot(self, replicas=1, **store):
+    def boot(self, replicas=1, awaits=False, **store):
         ports = {site: free_port() for site in ("east", "west")}
         self.servers = {site: f"{LOOPBACK}:{port}" for site, port in ports.items()}
         self.address = ";".join(self.servers.values())
@@ -28,7 +28,8 @@ class SmallSites(Cluster):
                     "broker": {"brokerId": number, "brokerRole": "SYNC_MASTER", "minInSyncReplicas": min(2, count),
                                "listenPort": free_port(), "bindAddress": LOOPBACK, "brokerIP1": LOOPBACK, "autoCreateTopicEnable": False,
                                "namesrvAddr": self.servers[site], "controllerAddr": f"{LOOPBACK}:{controller}", "siteName": site,
-                               "asyncLearner": site == "west", "otherSiteNamesrvAddr": self.servers[other(site)]}})
+                               "asyncLearner": site == "west", "awaitOtherSite": awaits,
+                               "otherSiteNamesrvAddr": self.servers[other(site)]}})
         self.await_master(replicas)
         self.await_copy("west")
         self.cafmq("topic create orders --queues 2")
@@ -53,6 +54,12 @@ class SmallSites(Cluster):
     def force(self, site):
         wait_for(lambda: self.run(f"site promote {site} --force --dry-run", code=None).returncode == 0, f"{site} runs", interval=0.3)
         return self.ask(f"site promote {site} --force")[0]
+
+    def add_broker_b(self, site):
+        settings = json.loads(self.nodes[f"{site}-1"].file.read_text())
+        settings["store"]["storePathRootDir"] = f"{site}-b"
+        settings["broker"] |= {"brokerName": "broker-b", "listenPort": free_port()}
+        self.start(f"{site}-b", settings)
 
     def wipe(self, site):
         self.each(site, "kill")
@@ -178,13 +185,46 @@ def test_wiped_site_that_was_cut_off_gives_way(sites):
     assert sites.stored("orders") == ["apart", "copied"]
 
 
+def test_wiped_site_that_is_cut_off_can_wait_for_the_other(sites):
+    sites.boot(awaits=True)
+    sites.wipe("east")
+    sites.force("west")
+    sites.each("west", "stop")
+    sites.each("east", "start")
+    wait_for(lambda: "awaitOtherSite" in sites.cafmq("doctor", code=None), "doctor reports the wait", interval=0.5)
+    time.sleep(5)  # a new cluster has a master by then
+    assert "site east is empty" in sites.cafmq("cluster show", code=None)
+    assert not any(one.get("masters") for one in sites.show())
+    sites.each("west", "start")
+    sites.await_copy("east")
+    sites.cafmq("site promote east")
+    assert sites.stored("orders") == ["copied"]
+
+
+def test_site_with_its_stores_does_not_wait_for_the_other(sites):
+    sites.boot(awaits=True)
+    sites.each("west", "stop")
+    sites.each("east", "stop")
+    sites.each("east", "start")
+    sites.add_broker_b("east")
+    sites.await_master(1)
+    sites.cafmq("produce orders --set protocol=ROCKETMQ", text="alone")
+    assert sites.stored("orders") == ["alone", "copied"]
+
+
+def test_planned_move_finds_a_broker_name_that_the_standby_does_not_know(sites):
+    sites.boot()
+    sites.add_broker_b("east")
+    wait_for(lambda: sum(one.get("duty") == "master" for one in sites.show()) == 2, "broker-b serves", interval=0.3)
+    assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
+    sites.nodes["east-b"].stop()
+    sites.cafmq("site promote west -n", sites.servers["west"])
+
+
 def test_script_can_force_a_broker_name_without_a_copy(sites):
     sites.boot()
     sites.each("east", "kill")
-    settings = json.loads(sites.nodes["west-1"].file.read_text())
-    settings["store"]["storePathRootDir"] = "west-b"
-    settings["broker"] |= {"brokerName": "broker-b", "listenPort": free_port()}
-    sites.start("west-b", settings)
+    sites.add_broker_b("west")
     wait_for(lambda: "EMPTY" in sites.cafmq("site promote west --force --dry-run", code=None), "broker-b is known", interval=0.3)
     assert [one["loss"] for one in sites.ask("site promote west --force")] == ["atLeast", "all"]
 

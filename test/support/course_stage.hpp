@@ -15,8 +15,8 @@ struct course_stage {
   reign_course course;
   reign_course::time_point now{std::chrono::hours{1}};
 
-  explicit course_stage(bool may_elect_unclean = false)
-      : course{agreed, {std::chrono::seconds{2}, may_elect_unclean}} {
+  explicit course_stage(bool may_elect_unclean = false, std::int32_t initial_replicas = 1)
+      : course{agreed, {std::chrono::seconds{2}, may_elect_unclean, initial_replicas}} {
     course.begin(now);
   }
 

@@ -110,12 +110,21 @@ void add_store_problems(const store_status& store, std::string& to) {
       to.append(to.empty() ? "" : "; ").append(std::exchange(mark, {})).append(text);
 }
 
+/// Why this replica must not begin an empty log; empty: it may, or it has a log.
+std::string_view empty_site_problem(const coordinator_state& state, const site_replica& own) {
+  if (state.active) return {};
+  const auto sites = sites_of(state);
+  if (is_wiped(own, sites)) return wiped_problem;
+  return state.config.awaits_other_site && may_be_wiped(own, sites) ? awaited_site_problem : "";
+}
+
 void report(pointer self) {
   auto& state = self->state;
   report_site news{own_entry(state)};
-  const bool waits = !state.active && is_wiped(news.own, sites_of(state));
-  if (waits) news.own.problem = wiped_problem;
-  if (!std::exchange(state.was_wiped, waits) && waits) log::warn("site-empty", wiped_problem);
+  const auto problem = empty_site_problem(state, news.own);
+  if (!problem.empty()) news.own.problem = problem;
+  const bool waits = !problem.empty() && state.directory->has_asked_all();
+  if (!std::exchange(state.was_wiped, waits) && waits) log::warn("site-empty", news.own.problem);
   for (auto one : sites_of(state).other) {
     if (one.broker != news.own.broker) continue;
     if (news.own.is_master && !one.role.is_active && (one.lag_bytes < 0 || !is_running(one)))
@@ -326,7 +335,7 @@ void decide(pointer self) {
   if (state.learner) return follow_master(self, sites);
   if (!state.active) {
     if ((state.directory->has_asked_all() || now >= state.started + start_patience)
-        && !is_overruled(own, sites) && !is_wiped(own, sites))
+        && !is_overruled(own, sites) && empty_site_problem(state, own).empty())
       begin_active(self);
   } else if (!own.role.is_active
              && (now >= state.keeps_role_until || still_electable(own, sites.own).empty())) {

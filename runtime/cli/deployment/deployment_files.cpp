@@ -128,6 +128,7 @@ std::string node_text(const cluster_layout& layout, const layout_machine& machin
     file["broker"].emplace("minInSyncReplicas", 2);
     file["broker"].emplace("autoCreateTopicEnable", false);
   }
+  if (file.contains("controller")) file["controller"].emplace("initialReplicas", 3);
   file["console"].emplace("useTLS", true);
   return file.dump(2) + "\n";
 }

@@ -35,6 +35,8 @@ bool is_setting(std::string_view key) {
     "listenPort", "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
     "siteName", "otherSiteNamesrvAddr",
+    // The first replica of each broker name starts alone, so that it becomes the master.
+    "initialReplicas", "awaitOtherSite",
     // Scenarios have no second port, and the keys `users` and `tls` set the others.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",
     "authenticationEnabled", "authorizationEnabled", "secretKey", "useTLS", "tlsTrustCertPath",

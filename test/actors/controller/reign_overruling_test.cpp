@@ -106,6 +106,24 @@ TEST_CASE("D24: new controllers wait for a fuller replica that reported and then
   CHECK(run(stage, {restarted(1, 900), restarted(2, 100)}) == 1);
 }
 
+TEST_CASE("D24: new controllers wait for initialReplicas, although no store knows the absent one") {
+  course_stage stage{false, 3};
+  const auto empty = restarted(1, 0), stale = restarted(2, 50);
+  CHECK(run(stage, {empty, restarted(2, 0)}) == 0);
+  CHECK(run(stage, {empty, stale}) == 0);
+  CHECK(asks_for(stage, "controller.initialReplicas"));
+  SUBCASE("it returns") { CHECK(run(stage, {empty, stale, restarted(3, 100)}) == 3); }
+  SUBCASE("an operator decides") {
+    REQUIRE_FALSE(stage.course.force(name, 2, stage.now));
+    CHECK(run(stage, {empty, stale}) == 2);
+  }
+  SUBCASE("a master that has kept running stays") {
+    auto master = course_stage::member(2, 100, 1);
+    add_standing(master, {true, true, {}});
+    CHECK(run(stage, {master}) == 2);
+  }
+}
+
 TEST_CASE("D24: an empty master gives way to a full replica, unless it has taken a message") {
   for (const std::int64_t taken : {0, 100}) {
     course_stage stage;

@@ -63,4 +63,18 @@ TEST_CASE("site_table: a standby without learners finds the active site, also af
   CHECK(table.obstacle(start + 1min).empty());
 }
 
+TEST_CASE("site_table: an empty site turns clients away only if all its replicas wait") {
+  site_table table{1h};
+  auto empty = learner("east", 1);
+  empty.role.is_active = true;
+  empty.broker = {"broker-b"};
+  empty.problem = awaited_site_problem;
+  table.hear({empty}, start);
+  CHECK(table.review(false, start) == standby_record{});
+  CHECK(table.obstacle(start) == "site east is empty, and waits for the other site");
+  CHECK(!table.forwards(start + site_table::holding_time));
+  table.hear({master("east", 1)}, start);
+  CHECK(table.obstacle(start).empty());
+}
+
 } // namespace site_table_test

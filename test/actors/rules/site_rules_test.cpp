@@ -120,4 +120,16 @@ TEST_CASE("site_rules: an empty site waits only while the other has the only cop
   CHECK_FALSE(is_wiped(self, {{self}, {copy}}));
 }
 
+TEST_CASE("site_rules: an empty site may be wiped until the other reports that broker name") {
+  auto self = master("east", 1);
+  CHECK_FALSE(may_be_wiped(self, {}));
+  self.log_end = {};
+  CHECK(may_be_wiped(self, {{self}, {}}));
+  CHECK_FALSE(may_be_wiped(self, {{self, master("east", 2)}, {}}));
+  auto other = learner("west", 1);
+  CHECK_FALSE(may_be_wiped(self, {{self}, {other}}));
+  other.broker = {"broker-b"};
+  CHECK(may_be_wiped(self, {{self}, {other}}));
+}
+
 } // namespace site_rules_test
