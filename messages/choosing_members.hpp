@@ -47,6 +47,7 @@ struct claim_queue {
   std::int64_t log_epoch = 0; ///< in which its previous pull has ended at `from`; 0: none has
   /// It is carried, and not a program's choice or a start: an earlier pull must have ended there.
   bool is_resumed = false;
+  bool is_fetched = false; ///< a start that was the group's offset when the client asked for it
 };
 struct queue_claimed {
   bool is_granted = false;            ///< false: ask again

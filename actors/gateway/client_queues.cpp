@@ -99,17 +99,14 @@ client_queues::origin client_queues::note_origin(const group_name& group, const 
     return earlier == unchecked_.end() ? origin::checked : earlier->second;
   }
   const auto offered = offered_.find(queue);
-  const auto fetched = fetched_.find(place);
-  const bool is_start = from.value <= 0 || (fetched != fetched_.end() && fetched->second == from)
+  const bool is_start = from.value <= 0 || has_fetched(group, {queue, from})
                         || (offered != offered_.end() && offered->second == from);
   return unchecked_[place] = is_start ? origin::start : origin::carried;
 }
 
 bool client_queues::resumes(const group_name& group, const queue_position& from, bool is_offered) {
   const group_queue place{group, from.queue};
-  const auto fetched = fetched_.find(place);
-  const bool is_start = is_offered || from.offset.value <= 0
-                        || (fetched != fetched_.end() && fetched->second == from.offset);
+  const bool is_start = is_offered || from.offset.value <= 0 || has_fetched(group, from);
   if (is_start && located_.size() < client_topics_max) located_.insert(place);
   return !is_start && !located_.contains(place);
 }

@@ -87,6 +87,11 @@ public:
   bool has_chosen(const group_name& group, const local_queue& queue) const {
     return sought_.contains(queue) || used_.contains({group, queue});
   }
+  /// Whether it has fetched this as the group's offset, and not been granted the queue since.
+  bool has_fetched(const group_name& group, const queue_position& from) const {
+    const auto fetched = fetched_.find({group, from.queue});
+    return fetched != fetched_.end() && fetched->second == from.offset;
+  }
   /// Where a consumer has its position from.
   enum class origin : std::uint8_t {
     checked, ///< its group has heard of it

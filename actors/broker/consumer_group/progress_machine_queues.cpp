@@ -74,10 +74,17 @@ caf::expected<queue_claimed> progress_machine::claim(const group_member& who,
     return queue_claimed{true, carried_.check_broadcast_claim(wanted)};
   if (!claim_exclusive(who, wanted.queue, now)) return queue_claimed{};
   const auto stored = offsets_.find(wanted.queue).offset;
+  auto checked = wanted;
+  // The topic may have been deleted while the client waited for the queue.
+  if (wanted.is_start && wanted.is_fetched
+      && wanted.from > std::max(stored, facts_.bounds(wanted.queue).min)) {
+    checked.is_start = false;
+    checked.is_carried = true;
+  }
   // The client commits seconds later. If it died before, its group would begin again at the end.
-  if (wanted.is_push && wanted.is_start && wanted.from.value > 0 && stored == no_offset)
+  if (wanted.is_push && checked.is_start && wanted.from.value > 0 && stored == no_offset)
     commit_all(who, {{wanted.queue, wanted.from}});
-  const auto resume_at = carried_.check_claim(wanted, stored);
+  const auto resume_at = carried_.check_claim(checked, stored);
   if (resume_at != no_offset && resume_at < stored) {
     set_offset({wanted.queue, resume_at}, progress_effects::cause::corrected);
     effects_.needs_save = true;

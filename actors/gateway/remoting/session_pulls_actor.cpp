@@ -135,7 +135,8 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
                            source.origin == client_queues::origin::carried,
                            source.origin == client_queues::origin::start,
                            may_be_push_consumer(self->state, letter.group),
-                           letter.history.log_epoch, source.is_resumed})
+                           letter.history.log_epoch, source.is_resumed,
+                           self->state.queues.has_fetched(letter.group, {queue, letter.from})})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
