@@ -26,7 +26,14 @@ void replica_clocks::note(std::int64_t replica, wall_time_ms wall, time_point no
   count_ = sorted.size();
 }
 
+void replica_clocks::note_agreement(wall_time_ms own, time_point now) {
+  agreed_ = own - milliseconds_of(now);
+}
+
 wall_time_ms replica_clocks::corrected(wall_time_ms own, time_point now) const {
+  if (const wall_time_ms lead = agreed_;
+      lead != never && std::abs(own - milliseconds_of(now) - lead) > tolerance_ms)
+    own = lead + milliseconds_of(now);
   if (count_ < 2) return own;
   if (const auto low = low_ + milliseconds_of(now); own < low - tolerance_ms) return low;
   if (const auto high = high_ + milliseconds_of(now); own > high + tolerance_ms) return high;
@@ -34,7 +41,8 @@ wall_time_ms replica_clocks::corrected(wall_time_ms own, time_point now) const {
 }
 
 wall_time_ms replica_clocks::store_time(wall_time_ms own, time_point now) const {
-  if (count_ != 1) return corrected(own, now);
+  own = corrected(own, now);
+  if (count_ != 1) return own;
   const auto other = high_ + milliseconds_of(now);
   return other > own + tolerance_ms ? other : own;
 }

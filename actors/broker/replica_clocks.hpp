@@ -24,7 +24,11 @@ public:
   /// The wall clock of another replica has shown `wall` at `now`.
   void note(std::int64_t replica, wall_time_ms wall, time_point now);
 
+  /// Another clock agrees with this machine's time `own`.
+  void note_agreement(wall_time_ms own, time_point now);
+
   /// This machine's time `own`, unless a majority of the replicas contradicts it: then theirs.
+  /// A jump of `own` since the last agreement does not count.
   wall_time_ms corrected(wall_time_ms own, time_point now) const;
 
   /// The time of new records. While either of two clocks may be the wrong one it is the later, so
@@ -39,7 +43,9 @@ private:
   std::map<std::int64_t, wall_time_ms> leads_; ///< over the monotonic clock, by replica
   /// The median of all clocks is this machine's, clamped to these two leads.
   std::atomic<wall_time_ms> low_{0}, high_{0};
-  std::atomic<std::size_t> count_{0}; ///< of `leads_`; written last
+  static constexpr wall_time_ms never = INT64_MIN;
+  std::atomic<wall_time_ms> agreed_{never}; ///< this machine's lead at the last agreement
+  std::atomic<std::size_t> count_{0};       ///< of `leads_`; written last
 };
 
 } // namespace cafmq

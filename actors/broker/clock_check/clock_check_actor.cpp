@@ -87,6 +87,9 @@ void take(pointer self, const std::string& address, const broker_status& status)
   if (id == parts.own_id || status.broker != parts.name || status.machine.clock == 0) return;
   parts.replicas[id] = address;
   parts.clocks->note(id, status.machine.clock, self->clock().now());
+  if (const auto own = parts.machine_clock();
+      std::abs(own - status.machine.clock) <= replica_clocks::tolerance_ms)
+    parts.clocks->note_agreement(own, self->clock().now());
   const bool is_first = self->state.answered.insert(id).second && self->state.answered.size() == 1;
   if (self->state.new_master.pending() && is_decided(self))
     self->state.new_master.deliver(await_second_clock{});

@@ -70,4 +70,17 @@ TEST_CASE("replica_clocks: a correction of all clocks counts when the others are
   CHECK(clocks.confirmed(noon, start) == noon);
 }
 
+TEST_CASE("replica_clocks: a jump of this clock counts only when another one agrees again") {
+  for (const auto jumped : {noon - day, noon + day}) {
+    replica_clocks clocks;
+    clocks.note(2, noon, start);
+    clocks.note_agreement(noon, start);
+    CHECK(clocks.corrected(jumped, start) == noon);
+    CHECK(clocks.store_time(jumped, start) == noon);
+    clocks.note(2, jumped, start);
+    clocks.note_agreement(jumped, start);
+    CHECK(clocks.corrected(jumped, start) == jumped);
+  }
+}
+
 } // namespace cafmq::replica_clocks_test
