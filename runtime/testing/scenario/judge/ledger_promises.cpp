@@ -121,6 +121,18 @@ std::optional<allowance> reason_to_survive(const evidence& seen, const message_f
   return seen.replicas.left_behind(recall.at, delivered);
 }
 
+/// Such a master follows its own clock, right or wrong, until it has read two others.
+bool started_before_a_peer(const evidence& seen, std::string_view master, story_time at) {
+  const auto start = seen.replicas.last_start(master, at);
+  return seen.of.controllers > 0 && start > story_time{0}
+         && std::ranges::any_of(
+           members_of(seen.of, broker_name_of(seen.of, master)), [&](const auto* peer) {
+             return peer->name != master
+                    && (seen.replicas.last_start(peer->name, at) > start
+                        || !seen.replicas.was_reachable(peer->name, start, start + story_time{1}));
+           });
+}
+
 /// By how much the clock of a master that can have released the message until `at` was ahead of
 /// the clock of an earlier master, at most. A drain takes timers to other broker names.
 story_time clock_gain(const evidence& seen, const message_fate& message, story_time at) {
@@ -138,11 +150,15 @@ story_time clock_gain(const evidence& seen, const message_fate& message, story_t
       for (const auto& broker : broker_names(seen.of)) {
         if (!is_anywhere && broker != seen.broker_of(message)) continue;
         const auto master = seen.replicas.master_at(broker, moment - before);
-        story_time lead{0};
+        story_time lead{0}, lead_at_start{0};
         for (const auto& one : seen.of.steps)
           if (one.what == deed::move_clock && one.at <= moment - before
-              && std::ranges::count(one.who, master) > 0)
+              && std::ranges::count(one.who, master) > 0) {
             lead += one.by;
+            if (one.at <= seen.replicas.last_start(master, at)) lead_at_start += one.by;
+          }
+        if (lead_at_start != story_time{0} && started_before_a_peer(seen, master, at))
+          gain = std::max(gain, std::chrono::abs(lead_at_start));
         lowest = std::min(lowest, lead);
         highest = std::max(highest, lead);
       }
