@@ -6,6 +6,7 @@
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
+#include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -28,6 +29,14 @@ bool blocks_successors(const message_fate& message, const audience& group,
          && std::ranges::none_of(message.audit, [&](const audit_entry* one) {
               return one->what == audit_entry::kind::resent && one->who == group.group;
             });
+}
+
+/// A lite topic's message expires even while its listener repeats it (docs/guarantees.md).
+bool has_expired_in_flight(const evidence& seen, const message_fate& message, story_time at) {
+  const auto& topic = seen.role_of(message).topic;
+  return type_of_topic(seen.of, topic) == "LITE" && message.copies == 0
+         && retention_rules{seen.of, seen.run}.expiry(topic, message.sent_at, at)
+              == allowance::retention;
 }
 
 /// Returns the number of deliveries that it has checked.
@@ -63,6 +72,9 @@ std::int64_t check_order(const evidence& seen, const audience& group, finding& o
     const bool has_batches =
       !uses_grpc(consumer) && std::get<member_role>(consumer.does).pops.count() == 0;
     const auto blocker = std::ranges::find_if(open, [&](std::int32_t earlier) {
+      if (earlier < one.message && has_expired_in_flight(seen, seen.message(earlier), one.at)
+          && overtaken.excuses(seen.of, allowance::retention))
+        return false;
       return !has_batches || one.what == happening::consumed
              || !given.contains({one.process, earlier});
     });

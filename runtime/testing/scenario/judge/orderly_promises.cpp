@@ -213,7 +213,12 @@ private:
       const auto silence = std::min(event.at, one.to + renewal) - (one.from - renewal);
       return matters && one.from < event.at && silence >= life;
     });
-    return was_silent ? std::optional{allowance::expired_lock} : std::nullopt;
+    // A slow sync stops the whole simulation.
+    const bool was_stopped = std::ranges::any_of(seen_.of.steps, [&](const step& one) {
+      return one.what == deed::slow_disk && one.at >= here.begun_at && one.at <= event.at
+             && one.by >= life;
+    });
+    return was_silent || was_stopped ? std::optional{allowance::expired_lock} : std::nullopt;
   }
 
   std::optional<allowance> reason_to_lose_lock(const work& here, std::string_view broker,
