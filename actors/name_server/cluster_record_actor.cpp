@@ -15,27 +15,29 @@ constexpr const char* peers_key = "nameServers";
 constexpr const char* logs_key = "logs";
 
 void save_if_changed(pointer self, const char* key, const std::string& text) {
-  auto& saved = self->state.standby.parts.record.table;
+  const auto& saved = self->state.standby.parts.record.table;
   if (saved.find(cluster_space, key).value_or("") == text) return;
-  const auto writer = record_writer(self);
-  const change_kv_config change{cluster_space, key, text};
-  const auto warn = [](const caf::error& why) {
+  change_record(self, {cluster_space, key, text}, [](const caf::error& why) {
     log::warn("cluster-record-not-saved",
               "the name server's record of its cluster is not saved: ", sentence(why));
-  };
-  if (const auto refused = saved.apply(change)) return warn(refused);
-  make_request(self, writer, caf::infinite, change).then([](const name_server_changed&) {}, warn);
+  });
 }
 
 } // namespace
 
-kv_writer_handle record_writer(pointer self) {
+void change_record(pointer self, const change_kv_config& change, void (*warn)(const caf::error&)) {
   auto& standby = self->state.standby;
-  if (!standby.writer) {
-    standby.writer = spawn_kv_writer(self->system(), standby.parts.record);
+  auto& record = standby.parts.record;
+  if (!standby.writer && !standby.parts.saves_inline) {
+    standby.writer = spawn_kv_writer(self->system(), record);
     self->link_to(standby.writer);
   }
-  return standby.writer;
+  if (const auto refused = record.table.apply(change)) return warn(refused);
+  if (standby.writer)
+    make_request(self, standby.writer, caf::infinite, change)
+      .then([](const name_server_changed&) {}, [warn](const caf::error& why) { warn(why); });
+  else if (const auto saved = record.save(record.table.text()); !saved)
+    warn(saved.error());
 }
 
 void restore_cluster_record(pointer self) {

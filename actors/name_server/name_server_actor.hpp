@@ -17,6 +17,7 @@ struct name_server_site {
   std::shared_ptr<site_forwarding> forwarding{}; ///< may be null
   connector_handle other_site{};                 ///< null: only learners find the active site
   kv_storage record{};                           ///< its `standby_record`, peers and known logs
+  bool saves_inline = false; ///< `record.save` never blocks, so it needs no thread
 };
 
 /// Starts a name server: routes, in memory only, rebuilt from the registrations of live brokers.

@@ -113,7 +113,7 @@ void restore_cluster_record(pointer self);
 /// Writes only what has changed.
 void save_cluster_record(pointer self);
 /// Of `name_server_site::record`. Pre: that can be saved.
-kv_writer_handle record_writer(pointer self);
+void change_record(pointer self, const change_kv_config& change, void (*warn)(const caf::error&));
 
 // standby_actor.cpp
 void begin_site(pointer self, const name_server_config& config, name_server_site parts);

@@ -26,11 +26,9 @@ void save_record(pointer self, const standby_record& record) {
     for (const auto& address : record.name_servers)
       text.append("\n").append(address);
   }
-  make_request(self, record_writer(self), caf::infinite, std::move(change))
-    .then([](const name_server_changed&) {},
-          [](const caf::error& why) {
-            log::warn("site-role-not-saved", "the role of this site is not saved: ", sentence(why));
-          });
+  change_record(self, change, [](const caf::error& why) {
+    log::warn("site-role-not-saved", "the role of this site is not saved: ", sentence(why));
+  });
 }
 
 void end_site_probe(pointer self, const site_listing& listing) {

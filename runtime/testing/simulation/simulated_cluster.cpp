@@ -10,6 +10,7 @@
 #include "actors/controller/controller_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "runtime/node/broker_assembly.hpp"
+#include "runtime/testing/simulation/name_server_machine.hpp"
 #include "runtime/testing/simulation/remoting_transport_actor.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 
@@ -32,12 +33,6 @@ struct controller_machine {
   controller_config config;
   std::unique_ptr<faulty_directory> disk;
   controller_handle handle{};
-};
-
-struct name_server_machine {
-  name_server_config config;
-  name_server_handle handle{};
-  caf::actor grpc_listener{};
 };
 
 struct client_machine {
@@ -245,7 +240,8 @@ caf::error simulated_cluster::start(const std::string& name) {
   if (auto* server = std::get_if<name_server_machine>(&one.role)) {
     server->handle = inside(name, [&] {
       return spawn_name_server(system.system(), server->config, {},
-                               network.spawn_connector(one.process));
+                               network.spawn_connector(one.process),
+                               site_with_record(server->record));
     });
     network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(server->handle));
   } else if (auto* client = std::get_if<client_machine>(&one.role)) {
