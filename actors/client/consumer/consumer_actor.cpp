@@ -22,10 +22,7 @@ inbox::behavior_type consumer_actor(consumer_pointer self,
   self->state.start();
   return {
     [=](const topic_view& view) { self->state.show(view); },
-    [=](const queue_assignment& assignment) {
-      self->state.machine->assigned(assignment, self->state.now());
-      self->state.pump();
-    },
+    [=](const queue_assignment& assignment) { self->state.assigned(assignment); },
     [=](const member_replaced& news) {
       self->state.machine->replaced(news.broker, self->state.now());
       self->state.pump();

@@ -1,6 +1,7 @@
 #include "actors/client/consumer/consumer_state_actor.hpp"
 
 #include <algorithm>
+#include <caf/actor_cast.hpp>
 #include <utility>
 
 #include "actors/support/log.hpp"
@@ -75,12 +76,25 @@ void consumer_state::link(const broker_name& broker, const broker_handle& handle
   if (known != links.end() && known->second == handle) return;
   if (known != links.end()) {
     self->demonitor(known->second.address());
+    former_links.push_back(known->second.address());
     machine->link_down(broker, now());
   }
+  std::erase_if(former_links, [&](const caf::actor_addr& one) {
+    return one == handle.address() || !caf::actor_cast<caf::strong_actor_ptr>(one);
+  });
   links.insert_or_assign(broker, handle);
   self->monitor(handle);
   machine->link_up(broker, now());
   program.linked(broker, handle);
+}
+
+/// A remoting link makes assignments itself, and goes on after it is replaced. Its offsets are
+/// those of a former master, and its revisions cannot be compared with the present link's.
+void consumer_state::assigned(const queue_assignment& assignment) {
+  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  if (std::find(former_links.begin(), former_links.end(), sender) != former_links.end()) return;
+  machine->assigned(assignment, now());
+  pump();
 }
 
 broker_handle consumer_state::server_of(const ask_about_queue& question) const {

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "actors/client/consumer/consumer_actor.hpp"
 #include "actors/client/consumer/consumer_machine.hpp"
@@ -34,6 +35,7 @@ struct consumer_state {
   consumer_parts parts;
   std::unique_ptr<consumer_machine> machine;
   std::map<broker_name, broker_handle> links;
+  std::vector<caf::actor_addr> former_links; ///< replaced while they were connected
   std::map<topic_name, topic_view> views;
   listener_desk listeners;
   program_desk program;
@@ -52,6 +54,7 @@ struct consumer_state {
   void watch(const topic_name& topic);
   void show(const topic_view& view);
   void link(const broker_name& broker, const broker_handle& handle);
+  void assigned(const queue_assignment& assignment);
   /// Where a question goes; invalid: nowhere.
   broker_handle server_of(const ask_about_queue& question) const;
   /// If `why` says that somebody does not lead a broker's name: asks for the newest route.
