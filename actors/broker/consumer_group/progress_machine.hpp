@@ -173,6 +173,7 @@ private:
 
   caf::error check_carried(const commit_offsets& request) const;
   bool may_commit(const group_member& who, const queue_position& position) const;
+  bool is_behind_previous_owner(const group_member& who, const queue_position& position) const;
   bool commit_all(const group_member& who, const std::vector<queue_position>& positions);
   offset_table::outcome set_offset(const queue_position& position, progress_effects::cause why);
   void note_start(const local_queue& queue, queue_offset start);
@@ -195,6 +196,8 @@ private:
   std::map<topic_name, time_point> handed_over_;
 
   offset_table offsets_;
+  /// The stored offset is the previous owner's last commit, made while this member was waiting.
+  std::map<local_queue, group_member> stale_starts_;
   carried_positions carried_;
   reset_table resets_;
   std::optional<wall_time_ms> inherited_resets_at_;

@@ -17,8 +17,10 @@ offset_table::outcome progress_machine::set_offset(const queue_position& positio
   const auto before = offsets_.find(position.queue).offset;
   const auto outcome = offsets_.commit(position);
   const auto after = offsets_.find(position.queue).offset;
-  if (after != before || why == progress_effects::cause::reset)
+  if (after != before || why == progress_effects::cause::reset) {
     effects_.offset_changes.push_back({position.queue, before, after, why});
+    stale_starts_.erase(position.queue);
+  }
   return outcome;
 }
 
@@ -44,7 +46,10 @@ caf::error progress_machine::commit(const group_member& who, const commit_offset
       if (who.process == 0 && may_commit(who, one))
         resets_.note_provisional({over, offsets_.position_of(one.queue), one.offset});
   }
-  if (commit_all(who, request.positions)) return {};
+  auto positions = request.positions;
+  if (request.may_be_carried) // a pull consumer may seek back
+    std::erase_if(positions, [&](const auto& one) { return is_behind_previous_owner(who, one); });
+  if (commit_all(who, positions)) return {};
   return make_error(errc::system_busy, "group " + group_.value + " can store offsets for at most "
                                          + std::to_string(offset_table::queues_max) + " queues");
 }
@@ -77,6 +82,15 @@ bool progress_machine::may_commit(const group_member& who, const queue_position&
   // Light queues are pulled without a claim, so their readers would stay stale.
   return owners_.may_commit(who, queue)
          && (!resets_.is_stale(who.client, queue) || queue.topic.value.starts_with(light_prefix));
+}
+
+/// A remoting consumer reads its start offset before it claims the queue, so it misses the last
+/// commit of the owner that it then waits for.
+bool progress_machine::is_behind_previous_owner(const group_member& who,
+                                                const queue_position& position) const {
+  const auto stale = stale_starts_.find(position.queue);
+  return stale != stale_starts_.end() && stale->second == who
+         && position.offset < offsets_.find(position.queue).offset;
 }
 
 /// A member that counts messages which the log has lost is told where the group goes on. False:
@@ -234,6 +248,7 @@ bool progress_machine::forget(const topic_name& topic, time_point now) {
   const auto is_void = [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; };
   has_dropped_owners_ |= std::erase_if(saved_owners_, is_void) > 0;
   std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });
+  std::erase_if(stale_starts_, [&](const auto& one) { return one.first.topic == topic; });
   return offsets_.forget(topic);
 }
 

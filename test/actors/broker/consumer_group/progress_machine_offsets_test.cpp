@@ -42,6 +42,22 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claim does not hold up a
   CHECK(offset_in(first) == 20);
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claimant does not undo the last commit") {
+  const auto after_push_commit = [this](std::int64_t offset) {
+    REQUIRE_FALSE(machine.commit(b, {{"g"}, b.client, {{first, {offset}}}, true}, b.process));
+    return offset_in(first);
+  };
+  join(a, false);
+  rebalance();
+  join(b);
+  CHECK_FALSE(claim(b, first));
+  machine.release(a, {{first, {8}}});
+  CHECK(after_push_commit(0) == 8);
+  CHECK(after_push_commit(7) == 8);
+  CHECK(after_push_commit(9) == 9);
+  CHECK(after_push_commit(3) == 3); // it may undo its own
+}
+
 TEST_CASE_FIXTURE(fixture, "progress_machine: a start waits for the log, later commits do not") {
   join(a);
   CHECK(machine.claim(a, {a.client, first, {50}, false, true}, now)->is_granted);
