@@ -7,6 +7,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/duration_text.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 
@@ -103,7 +104,9 @@ std::optional<record_view> find_waiting(const found_messages& found, std::string
   };
   std::optional<record_view> result;
   for_each_record(found.records.span(), [&](const record_view& record) {
-    if (!topic.value.empty() && own_topic_of(record.properties) != topic.value) return;
+    // A retry has the id of its message, which was delivered.
+    const topic_name own{own_topic_of(record.properties)};
+    if (topic.value.empty() ? is_retry_topic(own) : own != topic) return;
     const auto due = timer_code(record.properties);
     if (due > now && find_property(record.properties, property::unique_key) == unique_key
         && (!result || order_of(record) > order_of(*result)))
