@@ -56,6 +56,11 @@ void end_delays(pointer self) {
   desk.told.clear();
 }
 
+void wake_delays(pointer self) {
+  for (const auto level : std::exchange(self->state.delays->told, {}))
+    tell_used(self, level);
+}
+
 bool bury_delays(pointer self, const caf::actor_addr& who) {
   auto& desk = *self->state.delays;
   for (auto& one : desk.deliverers) {

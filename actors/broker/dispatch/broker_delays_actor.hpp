@@ -12,6 +12,8 @@ std::shared_ptr<delay_desk> make_delay_desk();
 /// Starts or ends the delivery of delayed messages, as the duty says now.
 void tend_delays(pointer self);
 void end_delays(pointer self);
+/// Makes the deliverers see at once that their messages are to be moved.
+void wake_delays(pointer self);
 /// False when the dead actor was none of those that deliver them.
 bool bury_delays(pointer self, const caf::actor_addr& who);
 

@@ -77,7 +77,10 @@ void take_progress_of_drain(pointer self, drain_progressed& news) {
   if (!desk.actor || self->current_sender() != desk.actor.address()) return;
   const auto before = std::exchange(desk.status, std::move(news.status));
   broker.parts.counters->moves_timers = desk.status.phase == drain_phase::closed;
-  if (desk.status.phase != before.phase) announce_topics(self);
+  if (desk.status.phase == before.phase) return;
+  announce_topics(self);
+  // What a former master has moved but not recorded is on both brokers until it is moved again.
+  if (desk.status.phase == drain_phase::closed && !desk.began_here) wake_delays(self);
 }
 
 std::int32_t routed_permission(const state& broker) {

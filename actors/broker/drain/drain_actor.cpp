@@ -57,18 +57,6 @@ void abandon_moves(drain_state& state) {
 
 namespace {
 
-void withdraw(pointer self) {
-  auto& state = self->state;
-  const bool has_senders = (state.config.broker_permission & permission::write) != 0;
-  const auto grace = has_senders ? state.config.drain_grace_period : std::chrono::milliseconds{0};
-  state.grace_end = self->clock().now() + grace;
-  state.status.phase = drain_phase::withdrawing;
-  state.status.grace_left_ms = grace.count();
-  log::info("drain-begun", "the broker has left the write routes, and is drained into ",
-            state.status.target);
-  end_round(self);
-}
-
 void close_after_grace(pointer self) {
   auto& state = self->state;
   const auto left =
@@ -80,6 +68,18 @@ void close_after_grace(pointer self) {
     self->state.status.phase = drain_phase::closed;
     end_round(self);
   });
+}
+
+void withdraw(pointer self) {
+  auto& state = self->state;
+  const bool has_senders = (state.config.broker_permission & permission::write) != 0;
+  const auto grace = has_senders ? state.config.drain_grace_period : std::chrono::milliseconds{0};
+  state.grace_end = self->clock().now() + grace;
+  state.status.phase = drain_phase::withdrawing;
+  state.status.grace_left_ms = grace.count();
+  log::info("drain-begun", "the broker has left the write routes, and is drained into ",
+            state.status.target);
+  has_senders ? end_round(self) : close_after_grace(self);
 }
 
 void begin_round(pointer self) {

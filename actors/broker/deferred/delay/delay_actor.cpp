@@ -45,6 +45,7 @@ struct level_state {
   waiting_level messages;
   queue_history history; ///< the life of the queue
   bool has_begun = false;
+  bool is_pulling = false;
   bool is_delivering = false;
   queue_offset delivered{}; ///< what lies before has arrived
 };
@@ -68,7 +69,8 @@ void look_later(pointer self, std::size_t level, std::chrono::milliseconds after
 }
 
 void pull(pointer self, std::size_t level) {
-  const auto& one = self->state.levels[level];
+  auto& one = self->state.levels[level];
+  one.is_pulling = true;
   pull_messages request;
   request.group.value = schedule_group;
   request.client.value = "level-" + std::to_string(level + 1);
@@ -83,12 +85,14 @@ void pull(pointer self, std::size_t level) {
     .then(
       [=](const pulled_messages& found) {
         auto& now = self->state.levels[level];
+        now.is_pulling = false;
         now.history = found.history;
         now.messages.take(found, self->state.parts.log_begin());
         if (now.messages.is_empty()) return look_later(self, level, retry_interval);
         go_on(self, level);
       },
       [=](const caf::error& why) {
+        self->state.levels[level].is_pulling = false;
         log::debug("delayed-unread", "delayed messages cannot be read now: ", sentence(why));
         look_later(self, level, retry_interval);
       });
@@ -106,7 +110,7 @@ void save_progress(pointer self, std::size_t level) {
 void go_on(pointer self, std::size_t level) {
   auto& state = self->state;
   auto& one = state.levels[level];
-  if (one.is_delivering) return;
+  if (one.is_pulling || one.is_delivering) return;
   const auto now = state.parts.clock();
   auto batches = one.messages.take_due(now, state.parts.batch_bytes_max, state.parts.deletions(),
                                        state.parts.moves());
@@ -135,7 +139,7 @@ void add_levels(delay_state& state) {
     const auto at = known != state.progress->end() ? *known : queue_position{{}, {}};
     state.levels.push_back({waiting_level{state.parts.levels.delay(level + 1), at.offset,
                                           state.parts.clock(), state.parts.is_drained},
-                            at.history, false, false, at.offset});
+                            at.history, false, false, false, at.offset});
   }
 }
 
@@ -145,7 +149,8 @@ void use(pointer self, std::size_t level) {
   if (!state.progress) return state.used_early.push_back(level);
   state.level_count = std::max(state.level_count, static_cast<std::int32_t>(level) + 1);
   add_levels(state);
-  if (!std::exchange(state.levels[level].has_begun, true)) pull(self, level);
+  if (!std::exchange(state.levels[level].has_begun, true)) return pull(self, level);
+  if (state.parts.moves()) go_on(self, level);
 }
 
 /// The progress is that of the former master, if there was one.

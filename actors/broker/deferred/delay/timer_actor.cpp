@@ -200,6 +200,7 @@ void end_round(timer_pointer self) {
   state.index->finish();
   state.is_busy = false;
   state.wants_mark = true;
+  if (state.is_moving) state.next_mark = {}; // only the mark records a move in this log
   look(self);
 }
 
@@ -296,7 +297,8 @@ void look(timer_pointer self) {
 }
 
 void use(timer_pointer self) {
-  if (!std::exchange(self->state.has_begun, true)) begin(self);
+  if (!std::exchange(self->state.has_begun, true)) return begin(self);
+  if (self->state.parts.moves()) look(self);
 }
 
 caf::response_promise take_search(timer_pointer self, const search_scheduled& request) {
