@@ -85,6 +85,16 @@ TEST_CASE("O3: a lock that is granted on exhausted disks survives a failover") {
   CHECK(s.locks(s.elected(), "first"));
 }
 
+TEST_CASE("O3: a master that is elected on exhausted disks grants locks") {
+  replicas s{3};
+  for (const auto& one : s.names)
+    s.disk(one).now.used_percent = 98;
+  s.system.advance(45s);
+  s.kill(s.elected());
+  s.system.advance(10s);
+  CHECK(s.locks(s.elected(), "first"));
+}
+
 TEST_CASE("O3: a lock that only the metadata files have survives a crash") {
   replicas s{1};
   s.disk("0").now.used_percent = 100;

@@ -84,7 +84,9 @@ caf::expected<void> message_store::lead(std::int64_t epoch) {
 
 caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   assert(!has_burst());
-  if (auto reason = copy_refusal(); reason && (repair_.is_due() || !contents_->has_tier()))
+  // A full slave still follows a new master, which needs it to admit consumers.
+  const bool may_begin_full = contents_->has_tier() || (!how.is_anew && has_space_left());
+  if (auto reason = copy_refusal(); reason && (repair_.is_due() || !may_begin_full))
     return unavailable(*reason);
   if (!how.is_anew && how.common_bytes > 0
       && crc_before(*contents_, how.keep_until, how.common_bytes) != how.common_crc
