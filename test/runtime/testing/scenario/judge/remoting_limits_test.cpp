@@ -40,7 +40,7 @@ TEST_CASE("remoting limits: only concurrent consumers that rebalance may get a m
   CHECK_FALSE(passes());
 }
 
-TEST_CASE("remoting limits: a group may miss only messages at offsets that it has consumed") {
+TEST_CASE("remoting limits: a group may not miss a message at a reused offset") {
   told_run told;
   const auto passes = [&] { return all_that_is_stored_is_consumed({told.of, told.run}).is_kept; };
   told.acknowledged(1'000, 0, 0);
@@ -54,10 +54,7 @@ TEST_CASE("remoting limits: a group may miss only messages at offsets that it ha
   told.does(1'002, deed::wipe_disk, {"broker-a"});
   CHECK_FALSE(passes()); // the name server misses the former master
   told.does(1'003, deed::stop, {"broker-a"});
-  CHECK(passes());
-  told.acknowledged(3'000, 2, 1);
-  told.stored(2, 1);
-  CHECK_FALSE(passes());
+  CHECK_FALSE(passes()); // this log cannot have served the consumer's position
 }
 
 } // namespace cafmq::scenario::remoting_limits_test
