@@ -51,7 +51,7 @@ namespace {
 class open_calls {
 public:
   explicit open_calls(client_core& core)
-      : self_(core.system()), limit_(core.config().mq_client_api_timeout + answer_grace) {}
+      : self_(running_system(core)), limit_(core.config().mq_client_api_timeout + answer_grace) {}
 
   template <class Handle>
   caf::message_id send(const Handle& to, const caf::message& request) {
@@ -85,6 +85,11 @@ bool is_empty(const caf::expected<caf::message>& response) {
 }
 
 } // namespace
+
+caf::actor_system& running_system(client_core& core) {
+  if (core.has_forked()) refuse(fork_error());
+  return core.system();
+}
 
 cluster_questions::response cluster_questions::call(const caf::actor& to,
                                                     const caf::message& request) const {

@@ -26,6 +26,9 @@ struct refused {
 /// The same, with the broker's name and address.
 [[noreturn]] void refuse(const broker_info& broker, const caf::error& why);
 
+/// Refuses in the child of a `fork`, where the locks of the system may be held for ever.
+caf::actor_system& running_system(client_core& core);
+
 /// Each member of each broker name in the routes.
 std::vector<broker_info> brokers_of(const cluster_info& info);
 

@@ -122,7 +122,7 @@ template <class Handle, class Request>
 reign change_master(const cluster_questions& cluster, const Handle& controller,
                     const Request& wanted, change_watch& watch) {
   caf::expected<reign> answer{make_error(errc::request_timeout, "the request timed out")};
-  caf::scoped_actor self{cluster.core().system()};
+  caf::scoped_actor self{running_system(cluster.core())};
   auto question = self->request(controller, promotion_limit, wanted);
   while (!self->has_next_message()) {
     watch.look_at_former();

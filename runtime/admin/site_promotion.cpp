@@ -64,7 +64,7 @@ public:
   void find_name_server() {
     std::set<std::string> names;
     caf::error problem;
-    caf::scoped_actor self{cluster_.core().system()};
+    caf::scoped_actor self{running_system(cluster_.core())};
     const auto& addresses = cluster_.core().config().namesrv_addr;
     for (const auto& address : addresses)
       self->send(cluster_.core().connector(), connect_name_server{address});

@@ -139,8 +139,9 @@ unique_key_source client_core::make_keys() {
   static std::atomic<std::uint32_t> instances{0};
   auto number = instances.fetch_add(1);
   auto chance = static_cast<std::uint32_t>(system_random()()) & 0xFFFF;
+  // After fork, the lock of the time zone may be held for ever, and no key is made.
   return {address_, static_cast<std::uint32_t>(::getpid()), chance << 16 | (number & 0xFFFF),
-          start_of_month()};
+          has_forked() ? 0 : start_of_month()};
 }
 
 failure failure_of(const caf::error& why) { return {code_of(why), sentence(why)}; }

@@ -1,6 +1,7 @@
 // Both C++ APIs over all three transports, on the cluster of `cafmq cluster init`.
 
 #include <algorithm>
+#include <ctime>
 #include <future>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -351,14 +352,23 @@ void check_fork(const client_config& config) {
       all->sender.send(order).code(),    all->sender.send_async(order).get().code(),
       all->sender.request(order).code(), producer{all->shared}.send(order).code(),
       all->puller.poll().code(),         all->puller.commit().code(),
-      all->popper.receive().code()};
-    const bool admin_fails = !admin{all->shared}.brokers();
+      all->popper.receive().code(),      admin{all->shared}.brokers().code()};
     all->sender.flush();
     all->pusher.close();
     all.reset();
-    return admin_fails && codes == std::set{errc::client_closed};
+    return codes == std::set{errc::client_closed};
   };
-  CHECK(exit_code_of(use_and_destroy) == as_expected);
+  REQUIRE(admin{all->shared}.brokers().code() != errc::client_closed);
+  // Some children inherit a lock of the C library or of CAF that this thread holds.
+  const std::jthread user_of_locks{[&](const std::stop_token& stop) {
+    for (std::time_t second = 0; !stop.stop_requested(); ++second) {
+      std::tm parts{};
+      ::localtime_r(&second, &parts);
+      if (second % 10'000 == 0) static_cast<void>(admin{all->shared}.brokers());
+    }
+  }};
+  for (int child = 0; child < 30; ++child)
+    REQUIRE(exit_code_of(use_and_destroy) == as_expected);
   CHECK(all->sender.send(order));
 }
 
