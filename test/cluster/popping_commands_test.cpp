@@ -28,6 +28,10 @@ TEST_CASE("M13 consume --pop: the most urgent comes first, and what is not done 
                     + "; [ $job != report ] || [ $CAFMQ_RETRIES = 1 ]";
   nodes.ask({"consume", "jobs", "--group", "workers", "--from", "first", "--pop", "--invisible",
              "1", "--exec", work, "--count", "3"});
+  std::string order;
+  for (const auto& line : lines_of(seen))
+    order += line + "; ";
+  INFO(order);
   CHECK(lines_of(seen) == std::vector<std::string>{"leak 0", "report 0", "backup 0", "report 1"});
   nodes.ask({"consume", "jobs", "--group", "workers", "--pop", "--idle-exit", "2"}, 3);
   CHECK(nodes.ask({"group", "show", "workers"}).at(0).at("lag") == 0);

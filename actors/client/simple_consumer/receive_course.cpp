@@ -14,6 +14,11 @@ constexpr std::chrono::milliseconds patience{200};
 
 } // namespace
 
+void receive_course::adopt(std::vector<source> open, time_point now) {
+  open_ = std::move(open);
+  patient_until_ = now + patience;
+}
+
 std::vector<receive_course::question> receive_course::next(const std::vector<source>& sources,
                                                            time_point now) {
   if (sources.empty() && now >= until_) is_first_round_ = false; // nobody was there
@@ -23,7 +28,10 @@ std::vector<receive_course::question> receive_course::next(const std::vector<sou
   };
   if (is_first_round_) {
     if (!open_.empty() && now < patient_until_) return {};
-    if (const auto next = std::ranges::find_if(sources, is_new(asked_)); next != sources.end()) {
+    const auto is_due = [&](const source& one) {
+      return is_new(asked_)(one) && is_new(open_)(one);
+    };
+    if (const auto next = std::ranges::find_if(sources, is_due); next != sources.end()) {
       asked_.push_back(*next);
       open_.push_back(*next);
       patient_until_ = now + patience;

@@ -29,6 +29,10 @@ public:
   /// It ends with nothing at `until`.
   explicit receive_course(time_point until) : until_(until) {}
 
+  /// Waits for the open requests of an earlier call. A second request to such a source would get
+  /// the messages behind those of the first, and so change their order.
+  void adopt(std::vector<source> open, time_point now);
+
   /// What to ask now. `sources`: all that are there, the next in turn first.
   std::vector<question> next(const std::vector<source>& sources, time_point now);
   /// A question brought nothing.

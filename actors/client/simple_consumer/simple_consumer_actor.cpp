@@ -54,6 +54,12 @@ struct state {
     caf::typed_response_promise<received_batch> promise;
     receive_course course;
   };
+  /// The last call that ended before its brokers responded. The next one continues it.
+  struct expired_call {
+    std::uint64_t number = 0;
+    receive_messages wanted;
+    std::vector<receive_course::source> open;
+  };
   /// What the program says of messages, until the broker can be reached.
   struct settling {
     settle_received what;
@@ -68,6 +74,7 @@ struct state {
   std::map<broker_name, std::string> refusals; ///< of those that do not take it as a member
   std::map<std::uint64_t, call> calls;
   std::uint64_t last_call = 0;
+  expired_call expired;
   std::list<settling> settlings;
   std::size_t turn = 0;
   bool is_look_due = false;
@@ -120,6 +127,7 @@ void show(pointer self, const topic_view& view) {
       if (const auto now = links.find(one.broker);
           now == links.end() || !is_linked_to(state, one.broker, now->second))
         call.course.failed(one, {}, self->clock().now());
+  if (state.links != links) state.expired.open.clear();
   state.links = std::move(links);
   go_on(self);
 }
@@ -200,9 +208,14 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
   request.filter = state.expressions.at(question.to.topic).filter();
   const auto link = state.links.at(question.to.broker);
   const auto is_given_up = [=] { return !is_linked_to(self->state, question.to.broker, link); };
+  const auto note_response = [=] {
+    if (auto& expired = self->state.expired; expired.number == number && !is_given_up())
+      std::erase(expired.open, question.to);
+  };
   make_request(self, link, question.suspend + state.parts.request_limit, std::move(request))
     .then(
       [=](const popped_messages& content) {
+        note_response();
         auto& calls = self->state.calls;
         const auto call = calls.find(number);
         if (content.count > 0 && call == calls.end()) // another broker was faster
@@ -219,6 +232,7 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
         go_on(self);
       },
       [=](const caf::error& why) {
+        note_response();
         const auto call = self->state.calls.find(number);
         if (call == self->state.calls.end() || is_given_up()) return;
         call->second.course.failed(question.to, why, self->clock().now());
@@ -274,6 +288,7 @@ void go_on(pointer self) {
       ask(self, number, question);
     if (!call.course.is_over(now)) continue;
     end(self, call);
+    state.expired = {number, call.wanted, call.course.open()};
     state.calls.erase(number);
   }
   for (auto i = state.settlings.begin(); i != state.settlings.end();) {
@@ -298,7 +313,13 @@ caf::result<received_batch> receive(pointer self, const receive_messages& wanted
   if (auto refused = check_pop(request_for(state, wanted))) return refused;
   const auto until = self->clock().now() + std::max(wanted.wait, std::chrono::milliseconds{0});
   auto promise = self->make_response_promise<received_batch>();
-  state.calls.emplace(++state.last_call, state::call{wanted, promise, receive_course{until}});
+  receive_course course{until};
+  auto former = std::exchange(state.expired, {});
+  const bool continues = !former.open.empty() && former.wanted.count_max <= wanted.count_max
+                         && former.wanted.invisible == wanted.invisible;
+  if (continues) course.adopt(std::move(former.open), self->clock().now());
+  state.calls.emplace(continues ? former.number : ++state.last_call,
+                      state::call{wanted, promise, std::move(course)});
   ++state.turn;
   go_on(self);
   return promise;

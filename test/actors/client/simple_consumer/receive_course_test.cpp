@@ -43,6 +43,17 @@ TEST_CASE("receive_course: each broker is asked by itself, then all wait") {
   CHECK_FALSE(course.problem());
 }
 
+TEST_CASE("receive_course: a slow broker gets no second request from the next call") {
+  receive_course course{start + 1s};
+  course.adopt({a}, start);
+  CHECK(course.next({a, b}, start).empty());
+  CHECK(asked(course.next({a, b}, start + 200ms)) == std::vector{b});
+  course.came_empty(b);
+  CHECK(asked(course.next({a, b}, start + 400ms)) == std::vector{b});
+  course.came_empty(a);
+  CHECK(asked(course.next({a, b}, start + 500ms)) == std::vector{a});
+}
+
 TEST_CASE("receive_course: a frozen broker holds nobody up") {
   receive_course course{start};
   CHECK(asked(course.next({a, b}, start)) == std::vector{a});
