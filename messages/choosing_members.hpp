@@ -33,21 +33,32 @@ struct group_moved {
   std::vector<queue_position> positions;
 };
 
+/// Where a consumer has its position from.
+enum class position_origin : std::uint8_t {
+  checked, ///< its group has heard of it
+  start,   ///< offset 0, or one that the broker has just named as a place to begin
+  fetched, ///< a start that was the group's offset when the client asked for it
+  carried, ///< its session has not told it to the client, so it may be of an earlier topic or log
+  resumed, ///< carried, and not a program's choice: an earlier pull must have ended there
+};
+
+constexpr bool is_start_position(position_origin x) {
+  return x == position_origin::start || x == position_origin::fetched;
+}
+constexpr bool is_carried_position(position_origin x) {
+  return x == position_origin::carried || x == position_origin::resumed;
+}
+
 /// The client pulls from this queue, or would like to. A member that is given its queues gives way
 /// and finishes first; of two that choose, the last one has it, unless the other has locked it.
 /// Error: already_member, if the client had been replaced and may join again now.
 struct claim_queue {
   client_id client;
   local_queue queue;
-  queue_offset from = no_offset; ///< where the consumer pulls
-  /// The client has `from` from before its connection, so perhaps from an earlier topic or log.
-  bool is_carried = false;
-  bool is_start = false; ///< `from` is 0, or the broker has just named it as a place to begin
+  queue_offset from = no_offset;                     ///< where the consumer pulls
+  position_origin origin = position_origin::checked; ///< of `from`
   bool is_push = true;
   std::int64_t log_epoch = 0; ///< in which its previous pull has ended at `from`; 0: none has
-  /// It is carried, and not a program's choice or a start: an earlier pull must have ended there.
-  bool is_resumed = false;
-  bool is_fetched = false; ///< a start that was the group's offset when the client asked for it
 };
 struct queue_claimed {
   bool is_granted = false;            ///< false: ask again

@@ -90,18 +90,18 @@ void client_queues::note_seek(const local_queue& queue) {
   if (sought_.size() < client_topics_max) sought_.insert(queue);
 }
 
-client_queues::origin client_queues::note_origin(const group_name& group, const local_queue& queue,
-                                                 queue_offset from) {
+position_origin client_queues::note_origin(const group_name& group, const local_queue& queue,
+                                           queue_offset from) {
   const group_queue place{group, queue};
   if (const auto last = pulled_.find(place);
       from.value > 0 && last != pulled_.end() && last->second.first == from) {
     const auto earlier = unchecked_.find(place);
-    return earlier == unchecked_.end() ? origin::checked : earlier->second;
+    return earlier == unchecked_.end() ? position_origin::checked : earlier->second;
   }
   const auto offered = offered_.find(queue);
   const bool is_start = from.value <= 0 || has_fetched(group, {queue, from})
                         || (offered != offered_.end() && offered->second == from);
-  return unchecked_[place] = is_start ? origin::start : origin::carried;
+  return unchecked_[place] = is_start ? position_origin::start : position_origin::carried;
 }
 
 bool client_queues::resumes(const group_name& group, const queue_position& from, bool is_offered) {
@@ -114,7 +114,8 @@ bool client_queues::resumes(const group_name& group, const queue_position& from,
 queue_position client_queues::with_generation(const group_name& group,
                                               queue_position committed) const {
   const auto unchecked = unchecked_.find({group, committed.queue});
-  if (unchecked != unchecked_.end() && unchecked->second == origin::carried) return committed;
+  if (unchecked != unchecked_.end() && unchecked->second == position_origin::carried)
+    return committed;
   if (const auto last = pulled_.find({group, committed.queue}); last != pulled_.end())
     committed.history.topic_created = last->second.second.topic_created;
   return committed;

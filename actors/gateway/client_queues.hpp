@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "messages/choosing_members.hpp"
 #include "messages/groups.hpp"
 #include "messages/ids.hpp"
 
@@ -92,14 +93,9 @@ public:
     const auto fetched = fetched_.find({group, from.queue});
     return fetched != fetched_.end() && fetched->second == from.offset;
   }
-  /// Where a consumer has its position from.
-  enum class origin : std::uint8_t {
-    checked, ///< its group has heard of it
-    start,   ///< offset 0, or an offered one
-    carried, ///< this session has not told it to the client, so it may be of an earlier topic
-  };
-  /// The client pulls from there. The result holds for later pulls too, until `granted`.
-  origin note_origin(const group_name& group, const local_queue& queue, queue_offset from);
+  /// The client pulls from there. The result holds for later pulls too, until `granted`. It is
+  /// `checked`, `start` or `carried`; `has_fetched` and `resumes` refine the last two.
+  position_origin note_origin(const group_name& group, const local_queue& queue, queue_offset from);
   /// The client pulls from there. False from the first pull on that begins at a place that it was
   /// told. `is_offered`: by any session, because a client may ask on the VIP channel.
   bool resumes(const group_name& group, const queue_position& from, bool is_offered);
@@ -118,7 +114,7 @@ private:
   std::map<group_queue, queue_offset> moved_;
   std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
   std::map<local_queue, queue_offset> offered_;
-  std::map<group_queue, origin> unchecked_;
+  std::map<group_queue, position_origin> unchecked_;
   std::map<group_queue, queue_offset> fetched_;
   std::set<group_queue> rewound_;
   std::set<group_queue> located_;

@@ -16,7 +16,7 @@ namespace {
 /// pull will tell. Its response can be lost, so the reader does not count as checked yet.
 bool may_continue_old_read(const claim_queue& wanted, const checked_reader& reader,
                            const checked_reader* known) {
-  return wanted.log_epoch != 0 && !wanted.is_start
+  return wanted.log_epoch != 0 && !is_start_position(wanted.origin)
          && (wanted.log_epoch < reader.cut_epoch
              || reader.deletion > (known != nullptr ? known->deletion : log_position{}));
 }
@@ -96,7 +96,7 @@ queue_offset carried_positions::check_claim(const claim_queue& wanted, queue_off
   auto trusted = stored;
   if (const auto before = before_unchecked_.find(wanted.queue); before != before_unchecked_.end())
     trusted = std::min(stored, before->second);
-  const bool is_ahead = wanted.is_resumed && wanted.from > trusted;
+  const bool is_ahead = wanted.origin == position_origin::resumed && wanted.from > trusted;
   const bool has_commit = wanted.is_push && trusted != no_offset;
   const auto end = served_end(wanted.queue);
   const bool is_unserved = is_ahead && end && wanted.from > *end;
@@ -132,7 +132,8 @@ queue_offset carried_positions::check_events(const claim_queue& wanted, queue_of
   // A connection can outlast the cut.
   const bool has_pulled_before = wanted.is_push && events->has_cut && wanted.log_epoch != 0
                                  && wanted.log_epoch < reader.cut_epoch;
-  if ((wanted.is_carried || has_pulled_before) && wanted.from > limit) return limit;
+  if ((is_carried_position(wanted.origin) || has_pulled_before) && wanted.from > limit)
+    return limit;
   if (wanted.from <= limit || !may_continue_old_read(wanted, reader, own_entry(reader)))
     save(reader);
   return no_offset;
@@ -145,11 +146,13 @@ queue_offset carried_positions::check_broadcast_claim(const claim_queue& wanted)
       && own_entry(reader) == nullptr)
     save({group_, wanted.queue, wanted.client, true, 0, reader.deletion});
   const auto events = missed(reader, own_entry(reader));
-  if (const auto end = served_end(wanted.queue); wanted.is_resumed && end && wanted.from > *end) {
+  if (const auto end = served_end(wanted.queue);
+      wanted.origin == position_origin::resumed && end && wanted.from > *end) {
     infer_cut();
     return events ? std::min(*end, events->kept) : *end;
   }
-  if (events && wanted.is_carried && wanted.from > events->kept) return events->kept;
+  if (events && is_carried_position(wanted.origin) && wanted.from > events->kept)
+    return events->kept;
   if (events
       && (wanted.from <= events->kept || !may_continue_old_read(wanted, reader, own_entry(reader))))
     save(reader);

@@ -76,13 +76,12 @@ caf::expected<queue_claimed> progress_machine::claim(const group_member& who,
   const auto stored = offsets_.find(wanted.queue).offset;
   auto checked = wanted;
   // The topic may have been deleted while the client waited for the queue.
-  if (wanted.is_start && wanted.is_fetched
-      && wanted.from > std::max(stored, facts_.bounds(wanted.queue).min)) {
-    checked.is_start = false;
-    checked.is_carried = true;
-  }
+  if (wanted.origin == position_origin::fetched
+      && wanted.from > std::max(stored, facts_.bounds(wanted.queue).min))
+    checked.origin = position_origin::carried;
   // The client commits seconds later. If it died before, its group would begin again at the end.
-  if (wanted.is_push && checked.is_start && wanted.from.value > 0 && stored == no_offset)
+  if (wanted.is_push && is_start_position(checked.origin) && wanted.from.value > 0
+      && stored == no_offset)
     commit_all(who, {{wanted.queue, wanted.from}});
   const auto resume_at = carried_.check_claim(checked, stored);
   if (resume_at != no_offset && resume_at < stored) {

@@ -287,9 +287,9 @@ void take_move(session_pointer self, const group_moved& news) {
       pull = session.pulls.erase(pull);
       if (is_broadcasting) session.queues.end_move(news.group, position.queue);
       // Such a client has no offset to correct. Java's would drop the queue for up to 30 s.
-      const bool has_just_started = is_broadcasting && position.offset.value == 0
-                                    && session.queues.note_origin(news.group, held.queue, held.from)
-                                         == client_queues::origin::start;
+      const bool has_just_started =
+        is_broadcasting && position.offset.value == 0
+        && session.queues.note_origin(news.group, held.queue, held.from) == position_origin::start;
       answer(self, held.to,
              has_just_started ? answer_of(
                pulled_messages{pull_status::no_matched_message, {0}, {0}, held.from, 0, {}})

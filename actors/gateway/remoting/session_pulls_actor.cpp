@@ -105,38 +105,35 @@ void start_pull(session_pointer self, const pull_messages& letter, const request
     });
 }
 
-struct position_source {
-  client_queues::origin origin = client_queues::origin::checked;
-  bool is_resumed = false; ///< as in `claim_queue`
-};
-
-position_source note_source(broker_session_state& session, const translated_pull& pull,
+position_origin note_source(broker_session_state& session, const translated_pull& pull,
                             bool is_member) {
   const auto& group = pull.letter.group;
   const queue_position from{{pull.letter.topic, pull.letter.queue}, pull.letter.from};
-  if (!is_member && has_light_prefix(from.queue.topic.value)) return {};
+  if (!is_member && has_light_prefix(from.queue.topic.value)) return position_origin::checked;
   const bool is_push = may_be_push_consumer(session, group);
-  auto origin = client_queues::origin::checked;
+  auto origin = position_origin::checked;
   if (is_push || (is_member && !session.queues.has_chosen(group, from.queue)))
     origin = session.queues.note_origin(group, from.queue, from.offset);
-  if (is_member && origin == client_queues::origin::checked) return {};
+  if (is_member && origin == position_origin::checked) return origin;
   const bool resumes = session.queues.resumes(
     group, from, session.parts->clients->was_offered(from.queue, from.offset));
-  return {origin, resumes && origin == client_queues::origin::carried && (is_push || pull.is_lite)};
+  if (origin == position_origin::carried && resumes && (is_push || pull.is_lite))
+    return position_origin::resumed;
+  return origin;
 }
 
 /// Pulls when the queue is the client's; else the client is told later that nothing has come.
 void claim_and_pull(session_pointer self, const choosing_group& group, pull_messages letter,
-                    position_source source, const request_context& to) {
+                    position_origin source, const request_context& to) {
   const local_queue queue{letter.topic, letter.queue};
   const auto later = [=] { self->delayed_send(self, wait_for_queue, end_pull{to.opaque}); };
+  if (source == position_origin::start
+      && self->state.queues.has_fetched(letter.group, {queue, letter.from}))
+    source = position_origin::fetched;
   make_request(self, group, caf::infinite,
-               claim_queue{self->state.client, queue, letter.from,
-                           source.origin == client_queues::origin::carried,
-                           source.origin == client_queues::origin::start,
+               claim_queue{self->state.client, queue, letter.from, source,
                            may_be_push_consumer(self->state, letter.group),
-                           letter.history.log_epoch, source.is_resumed,
-                           self->state.queues.has_fetched(letter.group, {queue, letter.from})})
+                           letter.history.log_epoch})
     .then(
       [=](const queue_claimed& answer) {
         if (!answer.is_granted) return later();
@@ -156,7 +153,7 @@ void claim_and_pull(session_pointer self, const choosing_group& group, pull_mess
 /// The client's last heartbeat may have reached a slave. The group can move a member that joins,
 /// which ends this pull before it has repeated or skipped anything.
 void join_and_pull(session_pointer self, const pull_messages& letter, bool claims,
-                   position_source source, const request_context& to) {
+                   position_origin source, const request_context& to) {
   rejoin(self, letter.group, [=] {
     const auto& session = self->state;
     if (!session.pulls.contains(to.opaque)) return;
@@ -209,8 +206,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
   const auto group = session.groups.find(letter.group);
   if (group == session.groups.end()) return join_and_pull(self, letter, is_member, source, to);
   if (!is_member) return start_pull(self, letter, to);
-  if (source.origin != client_queues::origin::carried
-      && !(broadcasts && source.origin == client_queues::origin::start)
+  if (!is_carried_position(source) && !(broadcasts && is_start_position(source))
       && session.queues.pull(letter.group, queue, self->clock().now(),
                              session.parts->facts.claim_lifetime))
     return start_pull(self, letter, to);

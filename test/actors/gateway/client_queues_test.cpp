@@ -78,7 +78,7 @@ TEST_CASE("client_queues: an old reset is not applied to a client that takes the
 
 TEST_CASE("client_queues: a position is carried unless this session has told it to the client") {
   client_queues queues;
-  using enum client_queues::origin;
+  using enum position_origin;
   CHECK(queues.note_origin(billing, first, {0}) == start);
   CHECK(queues.note_origin(billing, first, {4}) == carried);
   queues.offset_fetched(billing, {first, no_offset});
@@ -103,7 +103,7 @@ TEST_CASE("client_queues: a client that has begun at an offered place resumes no
 
 TEST_CASE("client_queues: a position stays carried until its group has checked it") {
   client_queues queues;
-  using enum client_queues::origin;
+  using enum position_origin;
   CHECK(queues.note_origin(billing, first, {4}) == carried);
   queues.pulled(billing, {first, {10}, {1'000, 3}});
   CHECK(queues.note_origin(billing, first, {10}) == carried);

@@ -33,7 +33,7 @@ struct cut_log {
     return {{"g"}, facts, std::move(owners)};
   }
   claim_queue carried(std::int64_t from, bool is_push = true, const char* client = "a") const {
-    return {{client}, queue, {from}, true, false, is_push};
+    return {{client}, queue, {from}, position_origin::carried, is_push};
   }
 };
 
@@ -83,7 +83,7 @@ struct rolled_back_log : cut_log {
   }
   claim_queue resumed(std::int64_t from, bool is_push = true, const char* client = "a") const {
     auto result = carried(from, is_push, client);
-    result.is_resumed = true;
+    result.origin = position_origin::resumed;
     return result;
   }
 };

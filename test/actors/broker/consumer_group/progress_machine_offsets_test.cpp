@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claimant does not undo t
 
 TEST_CASE_FIXTURE(fixture, "progress_machine: a start waits for the log, later commits do not") {
   join(a);
-  CHECK(machine.claim(a, {a.client, first, {50}, false, true}, now)->is_granted);
+  CHECK(machine.claim(a, {a.client, first, {50}, position_origin::start}, now)->is_granted);
   CHECK(machine.has_unconfirmed_start(first));
   confirm();
   commit(a, first, 60);
