@@ -194,8 +194,10 @@ caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member
   const auto& parts = self->state.parts;
   const auto session = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto promise = self->make_response_promise<queue_claimed>();
+  const auto waiter =
+    add_waiter(self, [=](const caf::error& why) mutable { promise.deliver(why); });
   auto respond = [=](const broadcast_start_checked& checked) mutable {
-    if (!promise.pending()) return;
+    if (self->state.waiters.for_log.erase(waiter) == 0) return;
     const auto claimed = checked.skips_added_queue
                            ? caf::expected<queue_claimed>{queue_claimed{true, {0}}}
                            : self->state.machine.claim(who, wanted, self->clock().now());
@@ -287,9 +289,7 @@ void stop(pointer self, caf::error why) {
   refuse_pops(self, self->state.pops.lite.topic,
               make_error(errc::service_not_available,
                          "group " + self->state.parts.group.value + " has stopped on this broker"));
-  // A client's pop has a timeout, but the broker would wait for its own for ever.
-  for (auto& [topic, waiting] : self->state.pops.waiting)
-    end_pops_if(waiting, [](const auto& one) { return one.wanted.is_handover; });
+  end_waiting_pops(self);
   end_round(self);
   self->state.parts = {}; // the host holds this actor
   self->state.grants.clear();

@@ -25,9 +25,7 @@ std::uint64_t save_and_add_waiter(pointer self, log_waiter done) {
   save_pops(self);
   tell_offsets(self);
   tell_owners(self);
-  auto& waiters = self->state.waiters;
-  waiters.for_log.emplace(++waiters.last_number, std::move(done));
-  return waiters.last_number;
+  return add_waiter(self, std::move(done));
 }
 
 void finish_waiter(pointer self, std::uint64_t number, const caf::error& why) {
@@ -41,6 +39,12 @@ auto request_confirmation(pointer self, confirm_metadata how = {}) {
 }
 
 } // namespace
+
+std::uint64_t add_waiter(pointer self, log_waiter done) {
+  auto& waiters = self->state.waiters;
+  waiters.for_log.emplace(++waiters.last_number, std::move(done));
+  return waiters.last_number;
+}
 
 void await_stored(pointer self, log_waiter done) {
   const auto number = save_and_add_waiter(self, std::move(done));

@@ -6,6 +6,9 @@
 
 namespace cafmq::consumers {
 
+/// Returns its key in `waiting_requests::for_log`. `done` gets an error if the actor ends first.
+std::uint64_t add_waiter(pointer self, log_waiter done);
+
 /// Saves the group, and calls `done` when that is as safe as an acknowledged send. For operators'
 /// changes. Errors: io_error, outcome_unknown.
 void await_stored(pointer self, log_waiter done);

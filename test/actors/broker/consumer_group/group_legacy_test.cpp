@@ -26,6 +26,19 @@ struct fixture : test::group_stage {
   }
 };
 
+TEST_CASE_FIXTURE(fixture, "group: a waiting pop gets an empty response when the group stops") {
+  join_both(); // they keep their queues, so the pop waits
+  pop_messages wanted{{"g"}, {"c"}, {"orders"}};
+  wanted.suspend = 20s;
+  wanted.queues = 4;
+  auto consumer = system.spawn_probe();
+  system.send_from(consumer, group, wanted);
+  REQUIRE_FALSE(consumer.last<popped_messages>());
+  system.kill(group, caf::exit_reason::user_shutdown);
+  REQUIRE(consumer.last<popped_messages>());
+  CHECK(consumer.last<popped_messages>()->count == 0);
+}
+
 TEST_CASE_FIXTURE(fixture, "M6 group: after a change of leaders each member has its queues") {
   join_both();
   commit(b, 2, 17);
