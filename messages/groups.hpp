@@ -287,6 +287,9 @@ struct lock_queues {
   group_name group;
   client_id client;
   std::vector<local_queue> queues;
+  /// It stays in the process. After this time the response comes without the new locks that still
+  /// wait for the log; 0: the group's own limits apply.
+  std::chrono::milliseconds wait_max{0};
 };
 CAFMQ_INSPECT(lock_queues, group, client, queues)
 

@@ -95,6 +95,27 @@ TEST_CASE("O3: a master that is elected on exhausted disks grants locks") {
   CHECK(s.locks(s.elected(), "first"));
 }
 
+TEST_CASE("O3: a new lock that waits for the slaves does not make a renewal late") {
+  replicas s{3};
+  const auto master = s.elected();
+  auto probe = s.join(master, {"first"});
+  const auto held_of = [&](const std::vector<local_queue>& queues) {
+    probe.forget();
+    s.system.send_from(probe, s.broker(master), lock_queues{{"billing"}, {"first"}, queues, 700ms});
+    s.system.advance(800ms);
+    REQUIRE(probe.last<locked_queues>());
+    return probe.last<locked_queues>()->queues;
+  };
+  const std::vector<local_queue> first{s.queue};
+  const std::vector<local_queue> both{s.queue, {s.queue.topic, {1}}};
+  REQUIRE(held_of(first) == first);
+  for (const auto& one : s.names)
+    if (one != master) s.kill(one);
+  CHECK(held_of(both) == first);
+  s.system.advance(15s);
+  CHECK(held_of(both) == both);
+}
+
 TEST_CASE("O3: a lock that only the metadata files have survives a crash") {
   replicas s{1};
   s.disk("0").now.used_percent = 100;

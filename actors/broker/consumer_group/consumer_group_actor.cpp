@@ -232,13 +232,14 @@ caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   const bool waits = self->state.machine.lock(who, request.queues, self->clock().now());
   apply_effects(self);
   watch_deadline(self);
-  const auto held = [=] { return self->state.machine.confirmed_locks(who, request.queues); };
+  const auto held = [=] { return self->state.machine.report_locks(who, request.queues); };
   if (!waits) return held();
   auto promise = self->make_response_promise<locked_queues>();
-  await_grants(self, [=](const caf::error& why) mutable {
+  auto respond = [=](const caf::error& why) mutable {
     // A new lock that has to wait must not cost the client those that it renews.
     why&& code_of(why) != errc::system_busy ? promise.deliver(why) : promise.deliver(held());
-  });
+  };
+  await_grants(self, std::move(respond), request.wait_max);
   return promise;
 }
 
@@ -360,6 +361,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](read_policy_changed) { end_waiting_pops(self); },
     [=](const reclaim_popped& request) { return reclaim_pops(self, request); },
     [=](const confirm_again& attempt) { retry_grants(self, attempt); },
+    [=](const end_grant_wait& reminder) { end_wait(self, reminder); },
   };
 }
 

@@ -46,6 +46,9 @@ struct confirm_again { ///< too few replicas had these grants
   progress_machine::grant_number grants = 0;
   caf::actor_clock::time_point since{};
 };
+struct end_grant_wait { ///< the client is about to time out
+  std::uint64_t waiter = 0;
+};
 struct look_at_popped { ///< some deliveries in this topic, or waits for messages, are over
   topic_name topic;
   caf::actor_clock::time_point at;
@@ -62,6 +65,7 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::save_popped_soon)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::look_at_popped)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_last_pops)
 CAFMQ_LOCAL_MESSAGE(cafmq::consumers::confirm_again)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_grant_wait)
 
 namespace cafmq::consumers {
 
@@ -73,7 +77,7 @@ using inbox =
                   popped_lite(pop_lite), unfinished_messages(get_unfinished), void(prepare_lane),
                   void(member_forwarded), void(read_policy_changed), popped_settled(reclaim_popped),
                   group_publication(publish_group), offsets_committed(remove_group_topic),
-                  void(confirm_again)>;
+                  void(confirm_again), void(end_grant_wait)>;
 
 using log_waiter = std::function<void(const caf::error&)>;
 

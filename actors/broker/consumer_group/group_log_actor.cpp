@@ -64,9 +64,15 @@ void await_stored(pointer self, log_waiter done) {
       });
 }
 
-void await_grants(pointer self, log_waiter done) {
+void await_grants(pointer self, log_waiter done, std::chrono::milliseconds wait_max) {
   const auto number = save_and_add_waiter(self, std::move(done));
+  if (wait_max.count() > 0) self->delayed_send(self, wait_max, end_grant_wait{number});
   retry_grants(self, {number, self->state.machine.last_grant(), self->clock().now()});
+}
+
+void end_wait(pointer self, const end_grant_wait& reminder) {
+  finish_waiter(self, reminder.waiter,
+                make_error(errc::system_busy, "the log has not confirmed it yet; try again"));
 }
 
 void retry_grants(pointer self, const confirm_again& attempt) {

@@ -16,7 +16,9 @@ void await_stored(pointer self, log_waiter done);
 /// For locks, start positions and first pops: calls `done` when they are synced, and no replica can
 /// be elected without them. Errors: system_busy, after a long wait or if the disk takes no
 /// write; outcome_unknown, if this may no longer be the master.
-void await_grants(pointer self, log_waiter done);
+/// A positive `wait_max` shortens the wait of `done`, while the confirmation goes on.
+void await_grants(pointer self, log_waiter done, std::chrono::milliseconds wait_max = {});
+void end_wait(pointer self, const end_grant_wait& reminder);
 void retry_grants(pointer self, const confirm_again& attempt);
 
 /// Responds to the current request with `make()` after `await_grants`.

@@ -125,9 +125,12 @@ public:
   /// Only a queue's owner may lock it. An assigned member names all queues that it has, so that a
   /// lost `release_queues` does not hold one for ever. True: the response has to wait for the log.
   bool lock(const group_member& sender, const std::vector<local_queue>& queues, time_point now);
-  /// The response to `lock`: those of the queues on whose locks the sender may rely.
+  /// Those of the queues on whose locks the sender may rely.
   locked_queues confirmed_locks(const group_member& sender,
                                 const std::vector<local_queue>& queues) const;
+  /// The response to `lock`: the confirmed ones. The others stay the sender's for its next request,
+  /// unless another member asks first.
+  locked_queues report_locks(const group_member& sender, const std::vector<local_queue>& queues);
   void unlock(const group_member& sender, const std::vector<local_queue>& queues);
 
   /// Of a lane: the topics whose messages the broker takes for the parent, and since when.
@@ -207,6 +210,8 @@ private:
   std::vector<skipped_range> skipped_;
   std::map<local_queue, grant_number> new_locks_;  ///< not confirmed yet
   std::map<local_queue, grant_number> new_starts_; ///< likewise
+  /// Locks of choosing members that were told that they do not have them.
+  std::map<local_queue, group_member> withheld_locks_;
   grant_number last_grant_ = 0;
 
   progress_effects effects_;

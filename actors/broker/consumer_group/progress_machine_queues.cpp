@@ -60,6 +60,8 @@ bool progress_machine::rebalance(const cluster_queues& queues, time_point now) {
 void progress_machine::expire_owners(time_point now) {
   const auto claims = owners_.claimed().size();
   after_owner_change(owners_.expire(now));
+  std::erase_if(withheld_locks_,
+                [this](const auto& one) { return owners_.owner_of(one.first) != one.second; });
   effects_.needs_rebalance |= owners_.claimed().size() < claims;
 }
 
@@ -167,6 +169,9 @@ bool progress_machine::lock(const group_member& sender, const std::vector<local_
     if (chooses && handed_over_.contains(queue.topic)) continue;
     // It may have got the queue as the next claimant, or from an owner that was too slow.
     if (former_.is_locked_against(queue, who.client, now)) continue;
+    if (const auto withheld = withheld_locks_.find(queue);
+        chooses && withheld != withheld_locks_.end() && withheld->second != who)
+      owners_.unlock(withheld->second, queue);
     if (chooses) claim_exclusive(who, queue, now);
     if (!owners_.lock(who, queue)) continue;
     former_.end_lock(queue, who.client);
@@ -190,6 +195,18 @@ locked_queues progress_machine::confirmed_locks(const group_member& sender,
     if (owners_.owner_of(queue) == who && owners_.is_locked(queue) && !new_locks_.contains(queue)
         && !(chooses && handed_over_.contains(queue.topic)))
       result.queues.push_back(queue);
+  return result;
+}
+
+locked_queues progress_machine::report_locks(const group_member& sender,
+                                             const std::vector<local_queue>& queues) {
+  const auto who = direct_member(sender);
+  for (const auto& queue : queues)
+    if (new_locks_.contains(queue) && owners_.owner_of(queue) == who && is_choosing(who.client))
+      withheld_locks_.insert_or_assign(queue, who);
+  auto result = confirmed_locks(sender, queues);
+  for (const auto& queue : result.queues)
+    withheld_locks_.erase(queue);
   return result;
 }
 

@@ -333,7 +333,10 @@ void pass_reply(session_pointer self, const take_reply& reply) {
 void take_locks(session_pointer self, const command& request, const request_context& to) {
   const auto wanted = remoting::read_locks(request.body);
   if (!wanted) return refuse(self, to, wanted.error());
-  lock_queues letter{wanted->group, wanted->client, {}};
+  // RocketMQ: the client waits 1 s (RebalanceImpl.java). It then closes its connection, which would
+  // end the locks that it has, too.
+  constexpr std::chrono::milliseconds lock_wait_max{700};
+  lock_queues letter{wanted->group, wanted->client, {}, lock_wait_max};
   for (const auto& queue : wanted->queues)
     letter.queues.push_back({queue.topic, queue.id});
   const broker_name broker{self->state.parts->facts.broker};

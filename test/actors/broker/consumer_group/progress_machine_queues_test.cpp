@@ -29,6 +29,21 @@ TEST_CASE_FIXTURE(fixture,
   CHECK_FALSE(machine.lock(a, {first}, now));
 }
 
+TEST_CASE_FIXTURE(fixture,
+                  "O3 progress_machine: a lock that came too late goes to the next request") {
+  CHECK(machine.report_locks(a, {first}).queues.empty());
+  confirm();
+  SUBCASE("of the same member") {
+    CHECK_FALSE(machine.lock(a, {first}, now));
+    CHECK(machine.report_locks(a, {first}).queues.size() == 1);
+    CHECK_FALSE(other_can_lock());
+  }
+  SUBCASE("of another member") {
+    CHECK(other_can_lock());
+    CHECK_FALSE(holds(a, first));
+  }
+}
+
 TEST_CASE_FIXTURE(fixture, "O3 progress_machine: a lock survives two failovers between renewals") {
   confirm();
   fail_over();

@@ -119,7 +119,7 @@ struct model : test::progress_fixture {
   void lock(model_client& client) {
     const std::vector queues{first, second};
     if (machine.lock(client.who, queues, now)) save();
-    const auto held = machine.confirmed_locks(client.who, queues);
+    const auto held = machine.report_locks(client.who, queues);
     for (const auto& queue : held.queues) {
       for (auto& other : clients)
         REQUIRE((&other == &client || other.lock_ends[queue] <= now));
