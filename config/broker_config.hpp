@@ -157,6 +157,9 @@ struct broker_config {
   /// The host at which other nodes reach this broker; empty: the one for clients, at the start.
   std::string broker_ip2{};
 
+  /// An acting slave grants nothing that its master could grant, too.
+  bool lock_in_strict_mode = false;
+
   bool has_other_site() const { return !other_site_namesrv_addr.empty(); }
 
   /// Clients need a user. Policies would be worthless for a name that nobody has verified.

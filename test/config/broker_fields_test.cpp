@@ -13,6 +13,7 @@ TEST_CASE("broker_fields: defaults of replication are RocketMQ's, where it has t
     {"brokerRole", "ASYNC_MASTER"},
     {"controllerAddr", ""},
     {"enableSlaveActingMaster", "true"},
+    {"lockInStrictMode", "false"},
     {"slaveReadEnable", "false"},
     {"whichBrokerWhenConsumeSlowly", "1"},
     {"accessMessageInMemoryMaxRatio", "40"},

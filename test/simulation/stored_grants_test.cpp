@@ -14,10 +14,9 @@ struct replicas : simulation::simulated_cluster {
   const local_queue queue{{"orders"}, {0}};
   std::vector<std::string> names;
 
-  explicit replicas(int count) {
+  explicit replicas(int count, broker_config config = {}) {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
-    broker_config config;
     config.store = simulation::small_store();
     config.broker_name = "0";
     if (count > 1) config.broker_role = broker_role_type::sync_master;
@@ -166,6 +165,53 @@ TEST_CASE("O3: a slave that has missed a lock does not make its returning master
   s.kill("0");
   s.run("1");
   s.run("0");
+  CHECK_FALSE(s.locks("0", "second"));
+  CHECK(s.locks("0", "first"));
+}
+
+broker_config strict_mode() {
+  broker_config result;
+  result.lock_in_strict_mode = true;
+  return result;
+}
+
+TEST_CASE("O3: with lockInStrictMode, only the master grants during a partition") {
+  for (const auto& config : {broker_config{}, strict_mode()}) {
+    replicas s{2, config};
+    const auto pops = [&](const char* name, const char* group, pop_order order) {
+      pop_messages wanted{{group}, {"popper"}, s.queue.topic};
+      wanted.order = order;
+      return static_cast<bool>(s.system.await<popped_messages>(s.broker(name), wanted, 3s));
+    };
+    REQUIRE(pops("0", "running", pop_order::none));
+    REQUIRE(pops("0", "ordered", pop_order::one_by_one));
+    for (const auto& [from, to] : {std::pair{"0", "1"}, {"1", "0"}})
+      s.network.change(s.process(from), s.process(to), [](auto& link) { link.is_cut = true; });
+    s.system.advance(25s);
+    const bool slave_grants = !config.lock_in_strict_mode;
+    CHECK(s.locks("0", "first"));
+    CHECK(s.locks("1", "second") == slave_grants);
+    CHECK(pops("1", "running", pop_order::none));
+    CHECK(pops("1", "ordered", pop_order::one_by_one) == slave_grants);
+    CHECK(pops("1", "new", pop_order::none) == slave_grants);
+  }
+}
+
+TEST_CASE("O3: with lockInStrictMode, a slave keeps no start position, and its master its locks") {
+  replicas s{2, strict_mode()};
+  REQUIRE(s.locks("0", "first"));
+  s.kill("0");
+  s.system.advance(2s);
+  auto probe = s.join("1", {"first"});
+  s.system.send_from(probe, s.broker("1"),
+                     commit_offsets{{"billing"}, {"first"}, {{s.queue, {1}}}});
+  s.system.advance(3s);
+  CHECK_FALSE(probe.last<offsets_committed>());
+  CHECK_FALSE(s.locks("1", "first"));
+  s.run("0");
+  const auto stored =
+    s.system.await<committed_offsets>(s.broker("0"), fetch_offsets{{"billing"}, {s.queue}}, 3s);
+  CHECK(stored->positions.at(0).offset == no_offset);
   CHECK_FALSE(s.locks("0", "second"));
   CHECK(s.locks("0", "first"));
 }

@@ -229,6 +229,8 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
 
 caf::result<locked_queues> take_lock(pointer self, const lock_queues& request) {
   const auto who = hear(self, request.client);
+  if (auto refused = check_may_grant(self->state); refused && !request.queues.empty())
+    return refused;
   const bool waits = self->state.machine.lock(who, request.queues, self->clock().now());
   apply_effects(self);
   watch_deadline(self);
@@ -269,6 +271,7 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   auto& state = self->state;
   state.broker = {config.broker_name};
   state.heartbeat = heartbeat_of(config);
+  state.locks_strictly = config.lock_in_strict_mode;
   state.default_mode = {config.default_message_request_mode == request_mode_type::pop,
                         config.default_pop_share_queue_num};
   state.queues = cluster_queues{state.broker};

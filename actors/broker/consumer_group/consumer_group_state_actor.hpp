@@ -165,6 +165,7 @@ struct consumer_group_state {
   std::chrono::milliseconds heartbeat{0}; ///< what members are asked for
   request_mode default_mode;
   bool notifies_members = true; ///< as the settings were at the last heartbeat
+  bool locks_strictly = false;  ///< lockInStrictMode
   progress_machine machine;
   cluster_queues queues;
   progress_table progress;

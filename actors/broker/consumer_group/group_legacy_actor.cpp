@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/pop_merging.hpp"
@@ -29,7 +30,11 @@ void tell_offsets(pointer self) {
   auto& state = self->state;
   if (auto skipped = state.machine.take_skipped(); !skipped.empty() && state.parts.note_skipped)
     state.parts.note_skipped(std::move(skipped));
-  if (auto changed = state.machine.take_changed_offsets(); !changed.empty())
+  auto changed = state.machine.take_changed_offsets();
+  if (check_may_grant(state)) // after a restart, a refused start would count as granted
+    std::erase_if(changed,
+                  [&](const auto& one) { return state.machine.has_unconfirmed_start(one.queue); });
+  if (!changed.empty())
     self->send(state.parts.metadata_store, save_offsets{state.parts.group, std::move(changed)});
 }
 

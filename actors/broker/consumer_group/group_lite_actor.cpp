@@ -84,6 +84,7 @@ caf::error check_room(consumer_group_state& state) {
 caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted) {
   auto& all = self->state.pops.lite;
   if (auto refused = check_new_pop(self->state, wanted)) return refused;
+  if (auto refused = check_may_grant(self->state)) return refused; // each lite topic is ordered
   use_parent(self, wanted.topic);
   all.retry_queues = wanted.retry_queues;
   all.expiration = wanted.expiration;

@@ -64,6 +64,15 @@ void await_stored(pointer self, log_waiter done) {
       });
 }
 
+caf::error check_may_grant(const consumer_group_state& state) {
+  const auto& is_copy = state.parts.past.is_copy;
+  if (!state.locks_strictly || !is_copy || !is_copy()) return {};
+  return make_error(errc::system_busy,
+                    "group " + state.parts.group.value + " waits for the master of "
+                      + state.broker.value
+                      + ": with lockInStrictMode, a slave serves no ordered or new consumers");
+}
+
 void await_grants(pointer self, log_waiter done, std::chrono::milliseconds wait_max) {
   const auto number = save_and_add_waiter(self, std::move(done));
   if (wait_max.count() > 0) self->delayed_send(self, wait_max, end_grant_wait{number});
@@ -77,6 +86,8 @@ void end_wait(pointer self, const end_grant_wait& reminder) {
 
 void retry_grants(pointer self, const confirm_again& attempt) {
   const auto grant = [=] {
+    if (auto refused = check_may_grant(self->state))
+      return finish_waiter(self, attempt.waiter, refused);
     self->state.machine.confirm_grants(attempt.grants);
     finish_waiter(self, attempt.waiter, {});
   };

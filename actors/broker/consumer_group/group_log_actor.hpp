@@ -13,6 +13,10 @@ std::uint64_t add_waiter(pointer self, log_waiter done);
 /// changes. Errors: io_error, outcome_unknown.
 void await_stored(pointer self, log_waiter done);
 
+/// Error: system_busy on an acting slave with lockInStrictMode. It renews no locks either, because
+/// they expire at its master.
+caf::error check_may_grant(const consumer_group_state& state);
+
 /// For locks, start positions and first pops: calls `done` when they are synced, and no replica can
 /// be elected without them. Errors: system_busy, after a long wait or if the disk takes no
 /// write; outcome_unknown, if this may no longer be the master.

@@ -316,6 +316,8 @@ void serve_pops(pointer self, const topic_name& topic) {
 
 caf::error check_new_pop(const consumer_group_state& state, const pop_messages& wanted) {
   if (auto refused = check_pop(wanted)) return refused;
+  if (wanted.order != pop_order::none && wanted.purpose == pop_purpose::take)
+    if (auto refused = check_may_grant(state)) return refused;
   const auto waiting = state.pops.waiting.find(wanted.topic);
   if (wanted.purpose == pop_purpose::count_others || waiting == state.pops.waiting.end()
       || waiting->second.size() < waiting_max)

@@ -154,7 +154,8 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
                       "this broker is not a slave of " + request.broker.value);
   const bool has_acted = state.duty == broker_duty::acting;
   // While it grants no locks, its owners must not replace the master's.
-  const bool is_newer = has_acted && self->clock().now() >= state.locks_from;
+  const bool is_newer =
+    has_acted && !state.config.lock_in_strict_mode && self->clock().now() >= state.locks_from;
   state.master = request.address;
   state.may_act = self->clock().now() + reunion_patience;
   state.lost_since = state.may_act;

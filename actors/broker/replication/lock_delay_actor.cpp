@@ -43,6 +43,7 @@ void delay_locks_of_master(pointer self) {
 
 void delay_locks_of_slaves(pointer self) {
   const auto& state = self->state;
+  if (state.config.lock_in_strict_mode && !state.parts.identity.is_replaced) return;
   // The owners of a slave that has acted replace those here. Another may have acted before a
   // restart.
   const auto is_known = [](const acting_ended& one) {
