@@ -73,8 +73,9 @@ CAFMQ_INSPECT(report_site, own, others, active_name_server)
 
 struct site_listing {
   std::vector<site_replica> replicas{}; ///< of this site, sorted by name and id
-  std::vector<site_replica> others{};   ///< of the other site, likewise; only for all names
-  std::string master{};                 ///< the registered one of the name; empty: none
+  /// For all names, those of the other site. Also each `name_placeholder` of site_rules.hpp.
+  std::vector<site_replica> others{};
+  std::string master{}; ///< the registered one of the name; empty: none
   bool is_ready = true;
 };
 CAFMQ_INSPECT(site_listing, replicas, others, master, is_ready)

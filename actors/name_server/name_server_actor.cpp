@@ -408,7 +408,12 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](round_due) { run_round(self); },
     [=](report_reach& report) { return take_report(self, std::move(report)); },
     [=](const get_name_server_status&) { return report_status(self); },
-    [=](const get_site& query) { return list_site(self, query.broker); },
+    [=](const get_site& query) {
+      auto listing = list_site(self, query.broker);
+      if (!query.broker.value.empty())
+        listing.others = self->state.sites.uncopied_names(self->clock().now());
+      return listing;
+    },
     [=](report_site& report) { return take_site_report(self, std::move(report)); },
     [=](watch_readiness) { add_watcher(self); },
     [=](const register_broker& broker) { return take_registration(self, broker); },

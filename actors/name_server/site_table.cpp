@@ -21,6 +21,29 @@ bool awaits_other_site(const std::vector<site_replica>& site) {
 
 } // namespace
 
+site_table::site_table(std::chrono::milliseconds kept_for, standby_record saved, time_point now)
+    : kept_for_(kept_for), record_(std::move(saved)) {
+  for (const auto& broker : record_.brokers)
+    absent_.emplace(broker, now);
+}
+
+bool site_table::has_replica_of(const broker_name& broker) const {
+  const auto first = entries_.lower_bound({broker, INT64_MIN});
+  return first != entries_.end() && first->second.report.own.broker == broker;
+}
+
+/// Only a learner that reaches the active site can tell that a name was removed there.
+void site_table::note_absent_names(const report_site* before, const report_site& report,
+                                   time_point now) {
+  if (before != nullptr && !report.active_name_server.empty())
+    for (const auto& one : before->others)
+      if (is_name_placeholder(one)) absent_.erase(one.broker);
+  for (const auto& one : report.others)
+    if (is_name_placeholder(one) && !has_replica_of(one.broker) && absent_.size() < entries_max)
+      absent_[one.broker] = now;
+  absent_.erase(report.own.broker);
+}
+
 bool site_table::hear(report_site report, time_point now) {
   const auto& own = report.own;
   const std::tuple key{own.broker, own.member};
@@ -40,15 +63,18 @@ bool site_table::hear(report_site report, time_point now) {
     if (others.size() >= other_name_servers_max) others.erase(others.begin());
     others.push_back(report.active_name_server);
   }
+  note_absent_names(before, report, now);
   entries_.insert_or_assign(key, entry{std::move(report), now});
   return is_news;
 }
 
 void site_table::expire(time_point now) {
   std::erase_if(entries_, [&](const auto& one) { return now - one.second.heard > kept_for_; });
+  std::erase_if(absent_, [&](const auto& one) { return now - one.second > kept_for_; });
 }
 
 bool site_table::forget(const broker_name& broker, std::int64_t member, time_point now) {
+  if (absent_.erase(broker) > 0) return true;
   const auto known = entries_.find({broker, member});
   if (known == entries_.end()
       || is_running(aged(known->second.report.own, now - known->second.heard)))
@@ -81,12 +107,27 @@ site_listing site_table::listing(const broker_name& broker, time_point now) cons
   std::map<std::tuple<broker_name, std::int64_t>, site_replica> others;
   for (const auto& [key, one] : entries_)
     for (const auto& told : one.report.others) {
+      if (is_name_placeholder(told)) continue;
       const auto other = aged(told, now - one.heard);
       const auto [known, is_new] = others.try_emplace({other.broker, other.member}, other);
       if (other.silent_ms < known->second.silent_ms) known->second = other;
     }
   for (auto& [key, one] : others)
     result.others.push_back(std::move(one));
+  for (const auto& [name, mentioned] : absent_)
+    result.others.push_back(name_placeholder(name));
+  return result;
+}
+
+std::vector<site_replica> site_table::uncopied_names(time_point now) const {
+  std::map<broker_name, bool> copied;
+  for (const auto& [key, one] : entries_)
+    if (const auto& own = one.report.own; !own.site.empty() && own.role.is_active)
+      copied[own.broker] |= now - one.heard < std::chrono::milliseconds{site_silence_ms}
+                            && std::ranges::any_of(one.report.others, is_running);
+  std::vector<site_replica> result;
+  for (const auto& [name, is_copied] : copied)
+    if (!is_copied) result.push_back(name_placeholder(name));
   return result;
 }
 
@@ -113,6 +154,13 @@ const standby_record& site_table::review(bool has_brokers, time_point now) {
     record_.site = replicas.front().site;
   else if (has_brokers || !replicas.empty())
     record_ = {};
+  if (!record_.site.empty()) {
+    record_.brokers.clear();
+    for (const auto& one : replicas)
+      record_.brokers.insert(one.broker);
+    for (const auto& [name, mentioned] : absent_)
+      record_.brokers.insert(name);
+  }
   if ((record_.site.empty() && !awaits_other_site(replicas)) || !active_name_server(now).empty())
     stranded_since_.reset();
   else if (!stranded_since_)

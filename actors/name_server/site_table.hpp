@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 
@@ -14,6 +15,7 @@ namespace cafmq {
 struct standby_record {
   std::string site{};                      ///< empty: it is not the standby
   std::vector<std::string> name_servers{}; ///< of the other site
+  std::set<broker_name> brokers{};         ///< that a move must include
 
   bool operator==(const standby_record&) const = default;
 };
@@ -28,8 +30,8 @@ public:
   /// How long clients are held while no active site is known, as during a move.
   static constexpr std::chrono::seconds holding_time{5};
 
-  explicit site_table(std::chrono::milliseconds kept_for = {}, standby_record saved = {})
-      : kept_for_(kept_for), record_(std::move(saved)) {}
+  explicit site_table(std::chrono::milliseconds kept_for = {}, standby_record saved = {},
+                      time_point now = {});
 
   /// Call it regularly. A broker that registers without a site shows that there is only one now.
   const standby_record& review(bool has_brokers, time_point now);
@@ -47,6 +49,8 @@ public:
   bool forget(const broker_name& broker, std::int64_t member, time_point now);
 
   site_listing listing(const broker_name& broker, time_point now) const;
+  /// For the other site: a `name_placeholder` of each broker name that none of its replicas copies.
+  std::vector<site_replica> uncopied_names(time_point now) const;
 
   /// Why clients should use the other site; empty: this one is active, or the only one.
   std::string obstacle(time_point now) const;
@@ -61,6 +65,8 @@ private:
 
   std::vector<site_replica> own_site(time_point now) const;
 
+  bool has_replica_of(const broker_name& broker) const;
+  void note_absent_names(const report_site* before, const report_site& report, time_point now);
   std::string told_name_server(time_point now) const;
 
   std::chrono::milliseconds kept_for_;
@@ -69,6 +75,8 @@ private:
   time_point probed_at_{};
   std::optional<time_point> stranded_since_; // a standby that knows no active site
   std::map<std::tuple<broker_name, std::int64_t>, entry> entries_;
+  // Broker names without an entry, and when they were last mentioned.
+  std::map<broker_name, time_point> absent_;
   std::int64_t generation_ = 0;           // the newest that a replica of this site has reported
   std::optional<time_point> promoted_at_; // when the first learner became active in it
 };

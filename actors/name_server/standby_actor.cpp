@@ -12,7 +12,8 @@ namespace cafmq::name_server {
 
 namespace {
 
-// One value, so that it changes at once: a line with the site, and one for each name server.
+// One value, so that it changes at once: a line with the site, one for each name server, an empty
+// one, and one for each broker name.
 constexpr const char* record_space = "site";
 constexpr const char* record_key = "standby";
 constexpr std::chrono::seconds site_probe_limit{2};
@@ -25,6 +26,9 @@ void save_record(pointer self, const standby_record& record) {
     auto& text = change.value.emplace(record.site);
     for (const auto& address : record.name_servers)
       text.append("\n").append(address);
+    text.append("\n");
+    for (const auto& broker : record.brokers)
+      text.append("\n").append(broker.value);
   }
   change_record(self, change, [](const caf::error& why) {
     log::warn("site-role-not-saved", "the role of this site is not saved: ", sentence(why));
@@ -65,9 +69,11 @@ void begin_site(pointer self, const name_server_config& config, name_server_site
   standby.parts = std::move(parts);
   std::istringstream lines{standby.parts.record.table.find(record_space, record_key).value_or("")};
   std::getline(lines, standby.saved.site);
-  for (std::string address; std::getline(lines, address);)
+  for (std::string address; std::getline(lines, address) && !address.empty();)
     standby.saved.name_servers.push_back(address);
-  self->state.sites = site_table{config.missing_broker_timeout, standby.saved};
+  for (broker_name broker; std::getline(lines, broker.value);)
+    standby.saved.brokers.insert(broker);
+  self->state.sites = site_table{config.missing_broker_timeout, standby.saved, self->clock().now()};
 }
 
 void review_site(pointer self) {

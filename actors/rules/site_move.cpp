@@ -164,6 +164,7 @@ std::vector<site_replica> merged(const std::vector<site_listing>& listings) {
   for (const auto& listing : listings)
     for (const auto* some : {&listing.replicas, &listing.others})
       for (const auto& one : *some) {
+        if (is_name_placeholder(one)) continue;
         auto& known = freshest.try_emplace({one.site, one.broker, one.member}, one).first->second;
         if (one.silent_ms < known.silent_ms) known = one;
       }

@@ -40,6 +40,13 @@ site_role with_choice(site_role role, wall_time_ms time);
 /// In `site_replica::problem`, this text precedes the problems of a learner's store.
 inline constexpr std::string_view store_problem_mark = "its store: ";
 
+/// In a list of `others`, this stands for a broker name that the standby needs a learner of. It has
+/// no site and is not a learner, so release 1.3 ignores it.
+inline site_replica name_placeholder(const broker_name& broker) {
+  return {.broker = broker, .role = {-1, true}, .silent_ms = site_silence_ms};
+}
+inline bool is_name_placeholder(const site_replica& one) { return one.role.generation < 0; }
+
 /// What is known of both sites, seen from one.
 struct site_view {
   std::vector<site_replica> own;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <future>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <set>
@@ -102,6 +103,9 @@ public:
         other_name_server_ = nullptr;
     }
     sites_ = seen_from(site_, merged(listings));
+    // The plan then has these names, as blocked ones.
+    std::ranges::copy_if(listings.front().others, std::back_inserter(sites_.own),
+                         is_name_placeholder);
   }
 
   /// Before anything changes, because the other site would stop in vain.
@@ -114,16 +118,18 @@ public:
       std::this_thread::sleep_for(poll_interval);
       look();
     }
-    if (is_forced && std::ranges::all_of(plan, [](const broker_move& one) {
-          return one.loss.is == move_loss::extent::all;
-        }))
+    const auto movable =
+      std::ssize(plan) - std::ranges::count(plan, broker_move::state::blocked, &broker_move::is);
+    const bool is_hopeless = movable == 0;
+    const auto is_empty = [](const broker_move& one) {
+      return one.loss.is == move_loss::extent::all;
+    };
+    if (!is_hopeless && std::ranges::count_if(plan, is_empty) == movable)
       refuse(errc::service_not_available, "nothing was changed, because the learners of site "
                                             + site_
                                             + " have copied nothing. To begin an empty cluster "
                                               "there, remove broker.asyncLearner from their files");
     const auto blocked = std::ranges::find(plan, broker_move::state::blocked, &broker_move::is);
-    const bool is_hopeless =
-      std::ranges::count(plan, broker_move::state::blocked, &broker_move::is) == std::ssize(plan);
     if (blocked != plan.end() && (is_hopeless || (!is_forced && !is_under_way())))
       refuse(errc::service_not_available,
              "nothing was changed, because " + blocked->broker.value
@@ -194,8 +200,8 @@ private:
     return std::nullopt;
   }
 
-  /// The standby's name servers know only broker names with a learner, and may be the only ones
-  /// that were asked. Controllers also list retired names, and those of other clusters.
+  /// With nodes of release 1.3, the standby's name servers know only broker names with a learner.
+  /// Controllers also list retired names, and those of other clusters.
   bool is_unlisted(const reign& current, const site_replica& listed) const {
     if (std::ranges::count(sites_.own, current.broker, &site_replica::broker) > 0) return false;
     const auto status = [&](const std::string& address) {

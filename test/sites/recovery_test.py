@@ -218,7 +218,27 @@ def test_planned_move_finds_a_broker_name_that_the_standby_does_not_know(sites):
     wait_for(lambda: sum(one.get("duty") == "master" for one in sites.show()) == 2, "broker-b serves", interval=0.3)
     assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
     sites.nodes["east-b"].stop()
+    assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
+    time.sleep(3)  # until then, its last report counts as that of a running replica
+    sites.cafmq("cluster forget broker-b")
     sites.cafmq("site promote west -n", sites.servers["west"])
+
+
+def test_forced_move_reports_a_broker_name_without_a_learner(sites):
+    sites.boot()
+    sites.add_broker_b("east")
+    wait_for(lambda: "broker-b" in sites.cafmq("site promote west --force --dry-run -n", sites.servers["west"], code=None),
+             "west knows broker-b", interval=0.3)
+    sites.each("east", "kill")
+    time.sleep(4)  # the learner gives up east's last listing
+    sites.each("west", "stop")
+    sites.each("west", "start")
+    wait_for(lambda: "broker-a would move" in sites.cafmq("site promote west --force --dry-run", code=None), "west runs", interval=0.3)
+    moved = sites.ask("site promote west --force", code=1)
+    assert [one["problem"] for one in moved] == ["", "none of its replicas runs in this site"]
+    assert sites.stored("orders") == ["copied"]
+    sites.cafmq("cluster forget broker-b")
+    sites.cafmq("site promote west --force")
 
 
 def test_script_can_force_a_broker_name_without_a_copy(sites):

@@ -144,6 +144,9 @@ void report(pointer self) {
                                                                             : 0;
   counters.learners.post(std::move(learners));
   if (state.learner) add_store_problems(counters.log.last().store, news.own.problem);
+  if (!state.role.is_active)
+    for (const auto& broker : state.directory->uncopied_names())
+      news.others.push_back(name_placeholder(broker));
   state.directory->poll(news);
 }
 

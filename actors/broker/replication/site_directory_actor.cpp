@@ -108,6 +108,15 @@ site_view site_directory::view() const {
   return result;
 }
 
+std::set<broker_name> site_directory::uncopied_names() const {
+  std::set<broker_name> result;
+  for (const auto& one : servers_)
+    if (!one.is_own && responds(one))
+      for (const auto& told : one.listing->others)
+        result.insert(told.broker);
+  return result;
+}
+
 std::string site_directory::registered_master() const {
   for (const auto& one : servers_)
     if (one.is_own == servers_.back().is_own && responds(one) && !one.listing->master.empty()

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ public:
   void take_down(const caf::actor_addr& who);
 
   site_view view() const;
+  /// The broker names of the other site that this one does not copy, as far as that one responds.
+  std::set<broker_name> uncopied_names() const;
   /// The registered master of the other site, or of the own one if there is no other.
   std::string registered_master() const;
   /// One of the other site that is ready; empty: there is none. They take turns, so that the own

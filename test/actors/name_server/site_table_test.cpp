@@ -43,7 +43,7 @@ TEST_CASE("site_table: a standby without learners finds the active site, also af
   first.hear({learner("west", 1), {}, "east:1"}, start);
   first.hear({learner("west", 1), {}, "east:2"}, start);
   const auto saved = first.review(false, start);
-  CHECK(saved == standby_record{"west", {"east:1", "east:2"}});
+  CHECK(saved == standby_record{"west", {"east:1", "east:2"}, {broker_name{"broker-a"}}});
   CHECK(!first.needs_probe(start));
   CHECK(first.needs_probe(start + 1min));
 
@@ -75,6 +75,32 @@ TEST_CASE("site_table: an empty site turns clients away only if all its replicas
   CHECK(!table.forwards(start + site_table::holding_time));
   table.hear({master("east", 1)}, start);
   CHECK(table.obstacle(start).empty());
+}
+
+TEST_CASE("site_table: a standby remembers a broker name that it does not copy") {
+  site_table east{1h}, west{1h};
+  auto uncopied = master("east", 1);
+  uncopied.broker = {"broker-b"};
+  east.hear({master("east", 1), {learner("west", 1)}}, start);
+  east.hear({uncopied}, start);
+  const auto names = east.uncopied_names(start);
+  REQUIRE(names == std::vector{name_placeholder(uncopied.broker)});
+  west.hear({learner("west", 1), names, "east:1"}, start);
+  CHECK(west.listing({}, start).others == names);
+
+  SUBCASE("after the loss of the active site and a restart") {
+    west.hear({learner("west", 1)}, start);
+    west = site_table{1h, west.review(false, start), start + 2h};
+    west.hear({learner("west", 1)}, start + 2h);
+    west.expire(start + 2h);
+    CHECK(west.listing({}, start + 2h).others == names);
+    CHECK(west.forget(uncopied.broker, 0, start + 2h));
+  }
+  SUBCASE("until the active site forgets it") {
+    west.hear({learner("west", 1), {}, "east:1"}, start);
+  }
+  SUBCASE("until it expires") { west.expire(start + 2h); }
+  CHECK(west.listing({}, start + 2h).others.empty());
 }
 
 } // namespace site_table_test
