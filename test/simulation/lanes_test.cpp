@@ -210,6 +210,16 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: the parent takes over while the consumers 
   CHECK(pop("billing").empty());
 }
 
+TEST_CASE_FIXTURE(lane_stage, "lanes: the time as a learner does not count as a lane's absence") {
+  set_lane({{lane_percent_attribute, "100"}, {lane_absence_attribute, "10000"}});
+  CHECK(pop("billing").empty());
+  must<duty_changed>(change_duty{broker_duty::joining, 0, {}});
+  system.advance(12s);
+  must<duty_changed>(change_duty{broker_duty::leading, 0, {}});
+  CHECK(pop("billing").empty());
+  CHECK(lane().state == lane_state::open);
+}
+
 TEST_CASE_FIXTURE(lane_stage, "lanes: a pull consumer is moved back until its commit is a proof") {
   SUBCASE("without a rate limit") {}
   SUBCASE("with one") { REQUIRE(refusal("billing", {{rate_limit_attribute, "1000"}}) == ""); }

@@ -299,7 +299,9 @@ namespace cafmq {
 
 void lane_coordinator::tend() {
   auto* const self = state_.get();
-  if (self->broker.duty() == broker_duty::following) {
+  // A learner stays in `joining`.
+  if (const auto duty = self->broker.duty();
+      duty == broker_duty::following || duty == broker_duty::joining) {
     self->published->clear_activities();
     return self->states.clear();
   }
