@@ -29,6 +29,7 @@ struct retention_facts {
   std::set<topic_name> compacted{};
   std::string log_id{};
   bool is_leading = false; ///< so the tables have all that the log has
+  std::vector<log_cut> cuts{};
 };
 using position_source_handle = typed_handle<retention_facts(get_consumer_positions)>;
 

@@ -155,6 +155,27 @@ def test_lost_reset_is_reported_although_no_message_is_lost(sites):
     assert [one.split(", at ")[0] for one in sites.resend_from_east()["notRepeated"]] == ["the reset of group billing in topic orders"]
 
 
+def test_doctor_reports_what_a_crashed_master_loses_to_a_forced_election(sites):
+    sites.boot(replicas=3)
+    sites.each("west", "stop")
+    master = sites.await_master(3)
+    stale, slave = {1, 2, 3} - {master}
+    sites.nodes[f"east-{stale}"].stop()
+    sites.await_master(2)
+    sites.cafmq("produce orders", text="late")
+    for number in (slave, master):
+        sites.nodes[f"east-{number}"].kill()
+    sites.nodes[f"east-{stale}"].start()
+    port = json.loads(sites.nodes[f"east-{stale}"].file.read_text())["broker"]["listenPort"]
+    wait_for(lambda: sites.run(f"cluster promote broker-a {stale} --force --at {LOOPBACK}:{port}", code=None).returncode == 0,
+             "the forced election", interval=0.5)
+    sites.nodes[f"east-{master}"].start()
+    sites.await_master(2)
+    wait_for(sites.reports_set_aside, "doctor reports the store", interval=0.5)
+    sites.cafmq(f"store truncated east-{master} --resend")
+    assert sites.stored("orders") == ["copied", "late"]
+
+
 def test_wiped_site_begins_no_empty_cluster(sites):
     sites.boot()
     sites.wipe("east")

@@ -106,7 +106,7 @@ caf::result<retention_facts> facts_for(pointer self, const get_consumer_position
     const auto& tables = self->state.parts.tables;
     promise.deliver(retention_facts{tables.progress_for_retention(), tables.retentions(),
                                     tables.expiry(), tables.compacted_topics(), tables.log_id(),
-                                    self->state.parts.history.is_leading()});
+                                    self->state.parts.history.is_leading(), tables.cuts().cuts()});
   };
   append_due(self, respond);
   return promise;

@@ -118,6 +118,7 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
           std::make_shared<consumer_positions>(std::move(facts.groups), std::move(facts.topics),
                                                facts.expiry, std::move(facts.compacted));
         master_expiry = facts.expiry;
+        if (!ending) store().note_lossy_cuts(facts.cuts);
         if (parts.tier && time && facts.is_leading && epoch == store().view()->log_epoch()
             && !was_suspended())
           tier_facts = std::make_shared<tier_policy>(

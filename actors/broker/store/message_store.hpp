@@ -267,6 +267,8 @@ public:
   caf::expected<void> append_copy(const log_piece& piece, wall_time_ms now);
   /// What the next truncation removes counts as acknowledged, whatever a crash has forgotten.
   void assume_acknowledged() { acknowledged_ = visible_; }
+  /// So does what these lossy cuts have removed. Call it regularly.
+  void note_lossy_cuts(const std::vector<log_cut>& cuts);
   /// Adds pending records of the master's expired segments. Returns the position from which more
   /// are needed. Error: io_error.
   caf::expected<log_position> append_retained(std::span<const std::uint8_t> records);

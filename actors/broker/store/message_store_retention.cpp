@@ -360,6 +360,10 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
   return caf::unit;
 }
 
+void message_store::note_lossy_cuts(const std::vector<log_cut>& cuts) {
+  static_cast<void>(mark_truncated_by(*contents_, cuts)); // or at the next call
+}
+
 /// Each failover may leave such a file.
 void message_store::remove_unacknowledged(wall_time_ms now) {
   const std::chrono::milliseconds kept = contents_->config.dead_letter_reserved_time;

@@ -54,6 +54,17 @@ bool is_operator_change(const metadata_entry& entry) {
          || std::holds_alternative<shared_settings>(entry);
 }
 
+/// The first epoch at or after a file's position has replaced its records. The further segments of
+/// a truncation lie beyond the start of that epoch, and are older than it.
+bool was_truncated_by(const truncated_file& file, const log_cut& cut,
+                      const std::vector<log_epoch>& epochs) {
+  const auto epoch = std::ranges::find(epochs, cut.epoch, &log_epoch::number);
+  if (epoch == epochs.end()) return false;
+  if (epoch->start < file.position) return file.stored <= cut.time;
+  return epoch->start == file.position
+         || (epoch != epochs.begin() && std::prev(epoch)->start < file.position);
+}
+
 } // namespace
 
 bool has_operator_changes(const store_contents& contents, log_position begin, log_position end) {
@@ -119,10 +130,26 @@ caf::expected<std::vector<truncated_file>> truncated_files(const store_directory
     truncated_file one{std::string{truncated_folder} + "/" + name, 0,
                        !name.ends_with(unacknowledged_suffix)};
     const auto parsed = std::from_chars(name.data(), name.data() + name.size(), one.stored);
-    if (parsed.ec == std::errc{} && *parsed.ptr == '-' && size > 0)
-      result.push_back(std::move(one));
+    if (parsed.ec != std::errc{} || *parsed.ptr != '-' || size <= 0) continue;
+    std::from_chars(parsed.ptr + 1, name.data() + name.size(), one.position.value);
+    result.push_back(std::move(one));
   }
   return result;
+}
+
+caf::expected<void> mark_truncated_by(store_contents& contents, const std::vector<log_cut>& cuts) {
+  if (cuts.empty()) return caf::unit;
+  const auto files = truncated_files(contents.directory);
+  if (!files) return files.error();
+  const auto epochs = contents.epochs.all();
+  for (const auto& file : *files) {
+    const auto is_cause = [&](const log_cut& cut) { return was_truncated_by(file, cut, epochs); };
+    if (file.was_acknowledged || std::ranges::none_of(cuts, is_cause)) continue;
+    const auto path = file.path.substr(0, file.path.size() - unacknowledged_suffix.size());
+    if (auto copied = contents.directory.duplicate(file.path, path); !copied) return copied;
+    if (auto removed = contents.directory.remove(file.path); !removed) return removed;
+  }
+  return caf::unit;
 }
 
 void for_each_truncated(std::span<const std::uint8_t> bytes,

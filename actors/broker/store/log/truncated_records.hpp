@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/broker/store/store_directory.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq {
@@ -38,9 +39,14 @@ struct truncated_file {
   std::string path; ///< in the store
   wall_time_ms stored = 0;
   bool was_acknowledged = true;
+  log_position position{};
 };
 /// In the order of their first records. Error: io_error.
 caf::expected<std::vector<truncated_file>> truncated_files(const store_directory& directory);
+
+/// A crash makes a replica forget its last minute of acknowledgements. So this removes the suffix
+/// `.unacknowledged` from the files that one of these lossy cuts has caused. Error: io_error.
+caf::expected<void> mark_truncated_by(store_contents& contents, const std::vector<log_cut>& cuts);
 
 /// Calls `visit` for each intact record in such a file.
 void for_each_truncated(std::span<const std::uint8_t> bytes,

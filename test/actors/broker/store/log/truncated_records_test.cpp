@@ -103,6 +103,23 @@ TEST_CASE_FIXTURE(truncation_stage,
   CHECK(set_aside().empty());
 }
 
+TEST_CASE_FIXTURE(truncation_stage, "truncation: what a lossy cut removes is reported, and stays") {
+  store->hold_back(true);
+  put("orders", "confirmed");
+  store->confirm(store->end());
+  REQUIRE(truncate(put("orders", "in doubt").first_position));
+  REQUIRE(store->lead(100));
+  put("orders", "later");
+  REQUIRE(store->lead(101));
+  store->note_lossy_cuts({{101, now}});
+  CHECK(store->stalls({}, now, 0).empty());
+  store->note_lossy_cuts({{100, now}});
+  CHECK(store->stalls({}, now, 0).size() == 1);
+  now += 31 * day_ms;
+  clean();
+  CHECK(set_aside() == texts{"in doubt"});
+}
+
 TEST_CASE("D24: a replica refuses a master that lacks what was acknowledged") {
   const log_extent own{{0}, {900}, {{1, {0}}}, 0, {800}};
   const auto master = [](std::int64_t end, std::int64_t common) {
