@@ -181,6 +181,16 @@ TEST_CASE_FIXTURE(folders, "doctor: it notes the open items of the checklist for
   };
   CHECK_MESSAGE(notes_at("192.0.2.1") == 4, said);
   CHECK(notes_at("127.0.0.1") == 0);
+  for (const int replicas : {1, 3}) {
+    std::ofstream{file} << json{{"node", {{"trustedNetwork", true}}},
+                                {"controller",
+                                 {{"bindAddress", "0.0.0.0"},
+                                  {"listenPort", 0},
+                                  {"controllerStorePath", "controller"},
+                                  {"initialReplicas", replicas}}}};
+    run({"doctor", "--node", file});
+    CHECK_MESSAGE(says("initialReplicas") == (replicas == 1), said);
+  }
 }
 
 } // namespace cluster_init_test

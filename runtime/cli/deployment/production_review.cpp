@@ -106,6 +106,9 @@ std::vector<symptom> review_for_production(const settings& node, bool is_clock_s
   if (node.has("controller") && node.controller.enable_elect_unclean_master)
     found.push_back({note, "the controller can elect a replica that lacks acknowledged messages",
                      "Set controller.enableElectUncleanMaster to false."});
+  if (node.has("controller") && node.controller.initial_replicas < 2)
+    found.push_back({note, "controllers that have lost their disks can elect an empty replica",
+                     "Set controller.initialReplicas to the number of replicas of a broker name."});
   if (!is_exposed("console", node.console.bind_address))
     found.push_back({note, "no other machine can read the metrics of this node",
                      "Set console.bindAddress: docs/monitoring.md"});
