@@ -276,6 +276,9 @@ exit_code init_cluster(const init_options& options) {
   auto sites = apply_options(file, before, options.request);
   auto& [layout, second] = sites;
   notes += find_addresses(layout) + find_addresses(second);
+  if (!second.machines.empty() && layout.balancer.empty())
+    notes += "note: without --balancer, give Apache's clients only the name servers of the active "
+             "site. A Java client that lists a stopped name server can fail its first send.\n";
   check_distinct(with_machines_of(layout, second));
   const auto nodes = generate_nodes(file, sites, former, choice);
   make_private_folder(options.own_folder());
