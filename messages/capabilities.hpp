@@ -25,6 +25,7 @@ enum class capability : std::uint8_t {
   learners,        ///< a broker: `learner_request` and `move_site`
   lag_reports,     ///< a broker: `get_lag` and `remove_group_topic`
   address_mapping, ///< a name server: `advertise_address` and `get_client_addresses`
+  broadcasters,    ///< a broker: `list_broadcast_members`
 };
 
 /// What a broker of this release has. The numbers of capabilities are on the wire.
@@ -32,7 +33,7 @@ inline constexpr auto broker_capabilities = {
   capability::metadata_log,   capability::definitions,  capability::topic_recall,
   capability::queue_layouts,  capability::group_flow,   capability::scheduled_listing,
   capability::replica_probes, capability::pop_reclaims, capability::learners,
-  capability::lag_reports};
+  capability::lag_reports,    capability::broadcasters};
 
 class capability_set {
 public:

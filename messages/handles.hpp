@@ -110,6 +110,8 @@ using learner_source_handle =
 
 /// A controller with `capability::elections`.
 using election_handle = typed_handle<election_description(describe_election)>;
+/// A broker with `capability::broadcasters`.
+using broadcaster_list_handle = typed_handle<broadcast_member_list(list_broadcast_members)>;
 
 /// A controller with `capability::quorums`.
 using quorum_handle = typed_handle<replica_directive(report_replica), reign(change_replica_set),

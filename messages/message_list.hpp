@@ -22,6 +22,7 @@
   X(assign_queues)                                                                                 \
   X(await_copy)                                                                                    \
   X(begin_copy)                                                                                    \
+  X(broadcast_member_list)                                                                         \
   X(broker_definitions)                                                                            \
   X(broker_link)                                                                                   \
   X(broker_registered)                                                                             \
@@ -163,6 +164,7 @@
   X(leave_consumer_group)                                                                          \
   X(leave_producer_group)                                                                          \
   X(level_used)                                                                                    \
+  X(list_broadcast_members)                                                                        \
   X(list_groups)                                                                                   \
   X(list_replicas)                                                                                 \
   X(list_scheduled)                                                                                \

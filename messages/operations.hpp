@@ -93,6 +93,22 @@ struct get_definitions {
 };
 CAFMQ_INSPECT(get_definitions, known)
 
+/// To a master that had a topic first. Response: `broadcast_member_list`.
+struct list_broadcast_members {};
+CAFMQ_INSPECT_EMPTY(list_broadcast_members)
+
+struct broadcast_subscription {
+  group_name group;
+  client_id client;
+  topic_name topic;
+};
+CAFMQ_INSPECT(broadcast_subscription, group, client, topic)
+
+struct broadcast_member_list {
+  std::vector<broadcast_subscription> subscriptions; ///< also of members that are offline
+};
+CAFMQ_INSPECT(broadcast_member_list, subscriptions)
+
 /// What the brokers of a cluster have to agree on. A slave has only settings.
 struct broker_definitions {
   data_version version{};

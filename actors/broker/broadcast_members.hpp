@@ -38,7 +38,7 @@ struct save_broadcast_member {
   std::vector<client_id> running{}; ///< all members of the group, sorted
 };
 
-/// To the metadata store: a remoting member pulls at a start that it has just chosen.
+/// To the metadata store: a remoting member pulls at a position that its connection has not served.
 /// Response: `broadcast_start_checked`.
 struct check_broadcast_start {
   group_name group;

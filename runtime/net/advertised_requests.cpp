@@ -26,6 +26,7 @@ std::set<std::string> requests_of(const caf::actor_system& system, capability on
     case capability::learners: return system.message_types<learner_source_handle>();
     case capability::lag_reports: return system.message_types<lag_report_handle>();
     case capability::address_mapping: return system.message_types<address_registry_handle>();
+    case capability::broadcasters: return system.message_types<broadcaster_list_handle>();
     case capability::elections: break;
   }
   return system.message_types<election_handle>();
@@ -40,7 +41,7 @@ capability_set capabilities_in(const caf::actor_system& system,
         capability::group_flow, capability::scheduled_listing, capability::zones,
         capability::replica_probes, capability::reachability, capability::quorums,
         capability::pop_reclaims, capability::site_reports, capability::learners,
-        capability::lag_reports, capability::address_mapping})
+        capability::lag_reports, capability::address_mapping, capability::broadcasters})
     if (std::ranges::includes(requests, requests_of(system, one))) result.add(one);
   return result;
 }

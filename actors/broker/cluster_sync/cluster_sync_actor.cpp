@@ -124,7 +124,8 @@ void start_groups_of_peers(pointer self) {
                           one.broker,
                           link->second.handle,
                           topics_added_later(state.own.topics, one.definitions.topics),
-                          state.parts.metadata_store},
+                          state.parts.metadata_store,
+                          link->second.capabilities.has(capability::broadcasters)},
                          [self, other = one.broker] { self->state.starting.erase(other); });
   }
 }

@@ -41,14 +41,35 @@ void start_group(caf::event_based_actor* self, const broker_handle& host, const 
       fail);
 }
 
-void start_broadcasters(caf::event_based_actor* self, const group_start_job& job,
-                        const group_summary& group) {
+void start_broadcaster(caf::event_based_actor* self, const group_start_job& job,
+                       const broadcast_subscription& member) {
   const auto store = caf::actor_cast<typed_handle<void(add_broadcast_queues)>>(job.metadata_store);
-  for (const auto& read : group.subscriptions)
-    if (const auto* topic = topic_among(job.topics, read.topic))
-      for (const auto& client : group.clients)
-        self->anon_send(store,
-                        add_broadcast_queues{group.group, client, added_queues(nullptr, *topic)});
+  if (const auto* topic = topic_among(job.topics, member.topic))
+    self->anon_send(
+      store, add_broadcast_queues{member.group, member.client, added_queues(nullptr, *topic)});
+}
+
+void start_broadcasters(caf::event_based_actor* self, const group_start_job& job,
+                        const group_list& list, const countdown& open) {
+  bool may_have_offline = false;
+  for (const auto& group : list.groups) {
+    const bool broadcasts = group.model == message_model::broadcasting;
+    may_have_offline |= broadcasts || (group.consumers && group.members == 0);
+    if (broadcasts)
+      for (const auto& read : group.subscriptions)
+        for (const auto& client : group.clients)
+          start_broadcaster(self, job, {group.group, client, read.topic});
+  }
+  if (!may_have_offline || !job.lists_broadcasters) return open.finish();
+  make_request(self, caf::actor_cast<broadcaster_list_handle>(job.other_master),
+               start_request_limit, list_broadcast_members{})
+    .then(
+      [=](const broadcast_member_list& known) {
+        for (const auto& member : known.subscriptions)
+          start_broadcaster(self, job, member);
+        open.finish();
+      },
+      [=](const caf::error& why) { open.finish(why); });
 }
 
 void start_groups(caf::event_based_actor* self, const group_start_job& job, const group_list& list,
@@ -57,16 +78,16 @@ void start_groups(caf::event_based_actor* self, const group_start_job& job, cons
   mark.config.topic = job.cluster_topic;
   mark.changes.emplace()[std::string{groups_started_prefix} + job.other.value] =
     std::to_string(std::ranges::max_element(job.topics, {}, &topic_config::created)->created);
-  const countdown open{list.groups.size(), [=, host = job.host](const caf::error& why) {
+  const countdown open{list.groups.size() + 1, [=, host = job.host](const caf::error& why) {
                          if (!why) self->delayed_anon_send(host, mark_delay, mark);
                          done();
                        }};
+  start_broadcasters(self, job, list, open);
   for (const auto& group : list.groups) {
     std::vector<queue_position> starts;
     for (const auto& read : group.topics)
       if (const auto* topic = topic_among(job.topics, read.topic))
         std::ranges::move(added_queues(nullptr, *topic), std::back_inserter(starts));
-    if (group.model == message_model::broadcasting) start_broadcasters(self, job, group);
     if (starts.empty() || !group.consumers || group.model == message_model::broadcasting)
       open.finish();
     else

@@ -15,6 +15,7 @@ struct group_start_job {
   broker_handle other_master;
   std::vector<topic_config> topics; ///< as `topics_added_later` gives them
   metadata_store_handle metadata_store;
+  bool lists_broadcasters = false; ///< the other master also knows those that are offline
 };
 
 /// Gives the groups that read these topics on the other broker offset 0 here, once for each topic.

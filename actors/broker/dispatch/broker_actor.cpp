@@ -4,6 +4,7 @@
 #include <caf/actor_system.hpp>
 
 #include "actors/broker/dispatch/broker_admin_actor.hpp"
+#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_coordinators_actor.hpp"
 #include "actors/broker/dispatch/broker_definitions_actor.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
@@ -263,6 +264,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::groups, report_lag),
     while_serving(self, service::groups, snapshot_lag),
     while_serving(self, service::groups, find_group),
+    while_serving(self, service::groups, list_broadcasters),
     while_serving(self, service::writing, take_topic_removal),
     [=](const filters_due& due) { save_filters(self, due.group); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },

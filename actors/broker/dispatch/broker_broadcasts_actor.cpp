@@ -165,6 +165,12 @@ void forget_broadcast_positions(const state& broker, const topic_name& topic) {
         std::erase_if(*known, [&](const auto& one) { return one.first.topic == topic; });
 }
 
+caf::result<broadcast_member_list> list_broadcasters(pointer self,
+                                                     const list_broadcast_members& request) {
+  return self->delegate(caf::actor_cast<broadcaster_list_handle>(self->state.parts.metadata_store),
+                        request);
+}
+
 caf::result<group_description> describe_with_broadcasts(pointer self,
                                                         const lag_monitor_handle& monitor,
                                                         const describe_group& request) {

@@ -11,6 +11,8 @@ void note_broadcast_pull(const state& broker, const pull_messages& pull);
 /// True: it is a broadcasting member's response to `commit_wanted`, and no offset of its group.
 bool take_broadcast_report(pointer self, const commit_offsets& report);
 void forget_broadcast_positions(const state& broker, const topic_name& topic);
+caf::result<broadcast_member_list> list_broadcasters(pointer self,
+                                                     const list_broadcast_members& request);
 
 /// For a `describe_group` that is `fresh`. The queues of a broadcasting group have the position of
 /// their slowest member, and an owner while a running one is behind. The members are asked for the

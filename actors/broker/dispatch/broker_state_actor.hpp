@@ -69,7 +69,8 @@ using inbox = extended_handle<
   unfinished_messages(check_barrier), other_demands(exchange_demands),
   learner_response(learner_request), site_replica(move_site), encoded_lag_report(get_lag),
   lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor),
-  offsets_committed(remove_group_topic), void(filters_due), void(layout_reminder), void(tick)>;
+  offsets_committed(remove_group_topic), broadcast_member_list(list_broadcast_members),
+  void(filters_due), void(layout_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

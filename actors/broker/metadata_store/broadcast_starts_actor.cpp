@@ -27,7 +27,26 @@ bool is_new_topic(const metadata_store_parts& parts, const topic_name& topic) {
   return found != parts.tables.topics().end() && parts.clock() - found->second.created < age_max;
 }
 
+/// A pull from the start of the queue marks it as read.
+bool skips_unread_queue(pointer self, const check_broadcast_start& pull) {
+  auto row = unread_row(pull.group, pull.client, pull.start.queue);
+  const auto* known = self->state.parts.tables.cuts().find(row);
+  if (known == nullptr || known->cut_epoch != added_queue_unread) return false;
+  if (pull.start.offset.value > 0) return true;
+  row.cut_epoch = 0;
+  save_reader(self, row);
+  return false;
+}
+
 } // namespace
+
+broadcast_member_list all_broadcasters(pointer self) {
+  broadcast_member_list result;
+  for (const auto& row : self->state.parts.tables.cuts().snapshot().readers)
+    if (row.queue.id == membership_queue)
+      result.subscriptions.push_back({row.group, row.client, row.queue.topic});
+  return result;
+}
 
 void note_added_queues(pointer self, const topic_changes& changes) {
   const auto& tables = self->state.parts.tables;
@@ -38,9 +57,9 @@ void note_added_queues(pointer self, const topic_changes& changes) {
         added.emplace(topic.topic, std::move(queues));
   if (added.empty() || self->state.role != metadata_role::leading) return;
   cut_changes rows;
-  for (const auto& member : tables.cuts().snapshot().readers)
-    if (member.queue.id == membership_queue && added.contains(member.queue.topic))
-      for (const auto& one : added.at(member.queue.topic))
+  for (const auto& member : all_broadcasters(self).subscriptions)
+    if (added.contains(member.topic))
+      for (const auto& one : added.at(member.topic))
         if (auto row = unread_row(member.group, member.client, one.queue);
             tables.cuts().find(row) == nullptr)
           rows.readers.push_back(std::move(row));
@@ -59,8 +78,7 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
   change(self, std::move(rows));
   // These members have found the queue before this broker knew of them.
   std::erase_if(state.broadcast_starts, [&](const check_broadcast_start& early) {
-    const auto* known = table.find(unread_row(early.group, early.client, early.start.queue));
-    if (known == nullptr || known->cut_epoch != added_queue_unread) return false;
+    if (!skips_unread_queue(self, early)) return false;
     if (const auto session = caf::actor_cast<typed_handle<void(group_moved)>>(early.session))
       self->send(session, group_moved{early.group, {{early.start.queue, {0}}}});
     return true;
@@ -69,19 +87,12 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
 
 broadcast_start_checked check_start(pointer self, const check_broadcast_start& request) {
   auto& state = self->state;
-  auto row = unread_row(request.group, request.client, request.start.queue);
-  const auto* known = state.parts.tables.cuts().find(row);
-  const bool is_unread = known != nullptr && known->cut_epoch == added_queue_unread;
-  if (request.start.offset.value <= 0) {
-    row.cut_epoch = 0;
-    if (is_unread) save_reader(self, row);
-    return {};
-  }
-  if (!is_unread && is_new_topic(state.parts, row.queue.topic)) {
+  const bool skips = skips_unread_queue(self, request);
+  if (!skips && is_new_topic(state.parts, request.start.queue.topic)) {
     if (state.broadcast_starts.size() >= broadcast_starts_max) state.broadcast_starts.pop_front();
     state.broadcast_starts.push_back(request);
   }
-  return {is_unread};
+  return {skips};
 }
 
 } // namespace cafmq::metadata_store

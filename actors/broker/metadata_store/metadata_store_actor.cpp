@@ -258,6 +258,7 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const save_checked_reader& checked) { save_reader(self, checked.reader); },
     [=](const save_broadcast_member& joined) { save_broadcaster(self, joined); },
     [=](const load_broadcast_members& query) { return broadcasters_of(self, query.group); },
+    [=](const list_broadcast_members&) { return all_broadcasters(self); },
     [=](const check_broadcast_start& request) { return check_start(self, request); },
     [=](const add_broadcast_queues& request) { note_added_queues(self, request); },
     [=](append_epoch_record) { mark_epoch(self); },

@@ -45,6 +45,7 @@ using inbox =
                   void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
                   metadata_saved(save_site_role), void(save_broadcast_member),
                   broadcast_members(load_broadcast_members),
+                  broadcast_member_list(list_broadcast_members),
                   broadcast_start_checked(check_broadcast_start), void(add_broadcast_queues)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
@@ -60,7 +61,7 @@ struct metadata_store_state {
   copy_state copies;
   /// Of all light groups; counted again at most once in a flush interval.
   std::optional<std::size_t> light_offsets;
-  std::deque<check_broadcast_start> broadcast_starts; ///< behind offset 0, in new topics
+  std::deque<check_broadcast_start> broadcast_starts; ///< in new topics
 
   metadata_role role = metadata_role::following;
   metadata_listener_handle listener; ///< the broker; null until it has named the role
@@ -119,6 +120,7 @@ caf::result<send_receipt> confirm(pointer self, std::chrono::milliseconds patien
 
 // -- broadcast_starts_actor.cpp -------------------------------------------------------------------
 
+broadcast_member_list all_broadcasters(pointer self);
 /// Call it before the changes are applied.
 void note_added_queues(pointer self, const topic_changes& changes);
 void note_added_queues(pointer self, const add_broadcast_queues& request);
