@@ -395,9 +395,11 @@ std::optional<begin_reign> reign_course::succession(const broker_name& broker,
 
 election_description reign_course::describe(const describe_election& query) const {
   const auto name = names_.find(query.broker);
-  if (name == names_.end()) return {};
-  return {name->second.lossless_epoch == query.epoch,
-          name->second.forced_epoch == query.epoch || rules_.may_elect_unclean};
+  const auto* agreed = agreed_.find(query.broker);
+  const bool is_forced =
+    agreed != nullptr && agreed->reign.epoch == query.epoch && agreed->is_forced;
+  if (name == names_.end()) return {false, is_forced};
+  return {name->second.lossless_epoch == query.epoch, is_forced || rules_.may_elect_unclean};
 }
 
 bool reign_course::is_in_sync(const broker_name& broker, std::int64_t member) const {

@@ -123,7 +123,6 @@ private:
     /// Were in sync at an ordinary asynchronous failover, so their successor may lack even all of
     /// their messages.
     std::set<std::int64_t> succeeded{};
-    std::int64_t forced_epoch = 0;   ///< of the last reign that an operator forced
     std::int64_t lossless_epoch = 0; ///< of the last one whose master had all that was confirmed
     /// While it is of the agreed epoch, only a new epoch lets replicas follow again.
     epoch_fence fence{};

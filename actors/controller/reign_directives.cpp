@@ -71,8 +71,8 @@ replica_directive reign_course::directive_for(const report_member& report, time_
   if (is_master)
     told.gone = gone(report.broker, now);
   else
-    result.may_discard = rules_.may_elect_unclean || name.forced_epoch == epoch
-                         || name.succeeded.contains(report.member);
+    result.may_discard =
+      rules_.may_elect_unclean || agreed->is_forced || name.succeeded.contains(report.member);
   return result;
 }
 

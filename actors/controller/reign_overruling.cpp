@@ -160,7 +160,7 @@ std::optional<begin_reign> reign_course::takeover_reign(const broker_name& broke
   auto next = reign_of(successor, former, name);
   next.next.reign.in_sync = {successor.report.member};
   next.next.copy_ids = {successor.report.copy_id};
-  if (is_forced) name.forced_epoch = next.next.reign.epoch;
+  next.next.is_forced = is_forced;
   return next;
 }
 

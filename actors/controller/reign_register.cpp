@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "actors/controller/raft/raft_codec.hpp"
@@ -18,9 +19,13 @@ namespace {
 //   wait for all of them, which is safe.
 // - A `replica_record` is a command that they ignore. In a snapshot it is a reign of epoch 0, which
 //   they overwrite with the real one that follows.
+// - A forced election has the revision `forced_mark` in its command, where they ignore the
+// revision.
+//   In a snapshot, a further reign of epoch 0 has that revision, and precedes the `replica_record`.
 
 constexpr std::uint64_t element_bytes_min = 16;
 constexpr std::string_view quorum_mark = "/quorum=";
+constexpr std::int64_t forced_mark = -1;
 enum command_kind : std::uint8_t { begins, changes, forgets, records };
 
 void add_members(field_writer& to, const std::vector<std::int64_t>& members,
@@ -117,7 +122,9 @@ std::string write_command(const reign_command& command) {
     out.add(std::uint64_t{begins});
     out.add(begin->former_epoch);
     out.add(begin->former_revision);
-    add_reign(out, begin->next);
+    auto next = begin->next;
+    if (next.is_forced) next.reign.revision = forced_mark;
+    add_reign(out, next);
   } else if (const auto* retired = std::get_if<forget_reign>(&command)) {
     out.add(std::uint64_t{forgets});
     out.add(retired->broker.value);
@@ -148,6 +155,7 @@ std::string reign_register::apply(std::string_view command) {
     begin.former_epoch = in.signed_number();
     begin.former_revision = in.signed_number();
     begin.next = read_reign(in);
+    begin.next.is_forced = begin.next.reign.revision == forced_mark;
     is_done = in.is_done() && carry_out(std::move(begin));
   } else if (kind == records) {
     const auto record = record_in(read_reign(in));
@@ -202,8 +210,17 @@ replica_record reign_register::replicas_of(const broker_name& broker) const {
 }
 
 std::string reign_register::image() const {
+  std::vector<registered_reign> marks;
+  for (const auto& [broker, one] : reigns_) {
+    if (!one.is_forced) continue;
+    auto& mark = marks.emplace_back().reign;
+    mark.broker = broker;
+    mark.revision = forced_mark;
+  }
   field_writer out;
-  out.add(std::uint64_t{replicas_.size() + reigns_.size()});
+  out.add(std::uint64_t{marks.size() + replicas_.size() + reigns_.size()});
+  for (const auto& one : marks)
+    add_reign(out, one);
   for (const auto& [broker, record] : replicas_)
     add_record(out, record);
   for (const auto& [broker, one] : reigns_)
@@ -214,9 +231,13 @@ std::string reign_register::image() const {
 bool reign_register::restore(std::string_view image) {
   field_reader in{image};
   reign_register read;
+  std::set<broker_name> forced;
   for (auto count = in.count(element_bytes_min); count > 0; --count) {
-    const auto one = read_reign(in);
-    if (one.reign.epoch == 0)
+    auto one = read_reign(in);
+    one.is_forced = forced.contains(one.reign.broker);
+    if (one.reign.revision == forced_mark)
+      forced.insert(one.reign.broker);
+    else if (one.reign.epoch == 0)
       read.replicas_[one.reign.broker] = record_in(one);
     else
       read.reigns_[one.reign.broker] = one;

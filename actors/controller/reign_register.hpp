@@ -23,6 +23,7 @@ struct registered_reign {
   /// register.
   std::vector<std::int64_t> former_members{};
   std::int32_t quorum = 0; ///< as in `replica_set`
+  bool is_forced = false;  ///< by an operator, so replicas may discard what its master lacks
 
   bool operator==(const registered_reign&) const = default;
 };

@@ -151,4 +151,25 @@ TEST_CASE("D24: a forced master begins after the lease, and only then may others
   CHECK(as_directive(stage.course.answer(all[0], stage.now), 1).may_discard);
 }
 
+TEST_CASE("D24: every controller leader knows of a forced election, until the next master epoch") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  const auto former = stage.member(1, 900, 1), forced = stage.member(2, 100, 1);
+  stage.hear(forced);
+  REQUIRE_FALSE(stage.course.force(name, 2, stage.now));
+  REQUIRE(run(stage, {forced}, 3s) == 2);
+  stage.set_in_sync({2, 3});
+  SUBCASE("from the log") {}
+  SUBCASE("from a snapshot") { REQUIRE(stage.agreed.restore(stage.agreed.image())); }
+  stage.course.begin(stage.now);
+  CHECK(stage.course.directive_for(former, stage.now).may_discard);
+  CHECK(stage.course.describe({name, stage.agreed.find(name)->reign.epoch}).is_forced);
+
+  stage.hear(stage.member(3, 100, 1));
+  const auto next = stage.course.succession(name, 3, stage.now);
+  REQUIRE(next);
+  REQUIRE(reign_register::was_done(stage.agreed.apply(write_command(*next))));
+  CHECK_FALSE(stage.course.directive_for(former, stage.now).may_discard);
+}
+
 } // namespace reign_overruling_test
