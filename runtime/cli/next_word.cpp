@@ -50,8 +50,8 @@ public:
     return command_->get_options([this](const CLI::Option* option) {
       const bool is_repeatable = option->get_items_expected_max() > 1;
       const auto excluded = option->get_excludes();
-      return !long_name(*option).empty() && option != command_->get_help_all_ptr()
-             && (is_repeatable || !is_used(option))
+      return !long_name(*option).empty() && !option->get_group().empty()
+             && option != command_->get_help_all_ptr() && (is_repeatable || !is_used(option))
              && std::ranges::none_of(excluded, [this](auto x) { return is_used(x); });
     });
   }

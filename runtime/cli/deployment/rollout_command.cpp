@@ -26,12 +26,14 @@ namespace fs = std::filesystem;
 
 /// The balancer needs two checks, a second apart, to use a node again.
 constexpr std::chrono::seconds balancer_rise_time{3};
+constexpr std::chrono::seconds service_stop_limit{30}; ///< TimeoutStopSec of the unit
 constexpr std::chrono::milliseconds rollout_poll_interval{500};
 
 struct rollout_options {
   std::string folder; ///< empty: the running nodes restart with their installed files
   std::vector<std::string> nodes;
   std::vector<std::string> removed;
+  std::string previous_program; ///< replaces this program if a node fails
   int timeout_seconds = 600;
   bool force = false;
 };
@@ -245,7 +247,9 @@ private:
   /// Returns why it does not serve; empty: it does.
   std::string restart(const rollout_node& node, const settings& values, bool waits) {
     require_mounts(node.service(), values);
-    if (!systemctl({"restart", node.service()})) return "it did not start";
+    const auto limit = service_stop_limit + std::chrono::seconds{options_.timeout_seconds};
+    if (!systemctl({"restart", node.service()}, waits ? limit : std::chrono::seconds{0}))
+      return "it did not start";
     if (!waits) return {};
     // The balancer checks a name server in the same way as before.
     const auto& probed = values.has("namesrv") ? node.former : values;
@@ -262,32 +266,50 @@ private:
     return has_exited ? "it has exited" : why;
   }
 
-  /// A node that was stopped is only started: the first machine of a cluster cannot serve alone.
+  /// A hard link needs no disk space, and the rename leaves no moment without a program.
+  void restore_program() const {
+    const auto staged = program_.string() + ".rollback";
+    fs::remove(staged);
+    fs::create_hard_link(options_.previous_program, staged);
+    fs::rename(staged, program_);
+  }
+
+  /// Returns a sentence on the result.
+  std::string roll_back(const rollout_node& node, bool waits) {
+    const bool is_upgrade = !options_.previous_program.empty();
+    if (is_upgrade) restore_program();
+    put(node.file(), node.former_text);
+    systemctl({"reset-failed", node.service()});
+    const std::string previous = is_upgrade ? "its previous program" : "its previous file";
+    if (const auto why = restart(node, node.former, waits); !why.empty())
+      return "It also fails with " + previous + ": " + why + ". ";
+    fs::remove(node.pending_file());
+    return "It runs with " + previous + " again. ";
+  }
+
+  /// A folder's stopped node is only started: the first machine of a cluster cannot serve alone.
   void update(const rollout_node& node) {
-    const bool was_active = node.is_active(), waits = was_active && !options_.force;
-    if (const auto why = waits ? release(node) : ""; !why.empty())
+    const bool was_active = node.is_active();
+    const bool waits = (was_active || options_.folder.empty()) && !options_.force;
+    if (const auto why = was_active && waits ? release(node) : ""; !why.empty())
       fail(node.service() + " was not restarted, because " + why
            + ". See cafmq doctor, and repeat this; --force restarts it anyway");
-    const bool can_roll_back = !node.former_text.empty() && node.text != node.former_text;
+    const bool can_roll_back =
+      !node.former_text.empty()
+      && (node.text != node.former_text || !options_.previous_program.empty());
     if (can_roll_back || was_active) {
       put(node.previous_file(), node.former_text);
       put(node.pending_file(), "");
     }
     if (!options_.folder.empty()) put(node.file(), node.text);
-    const auto why = restart(node, node.values, waits);
-    auto outcome = node.service() + " failed: " + why + ". ";
-    if (!why.empty() && can_roll_back) {
-      put(node.file(), node.former_text);
-      systemctl({"reset-failed", node.service()});
-      const auto again = restart(node, node.former, waits);
-      outcome += again.empty() ? "It runs with its previous file again. "
-                               : "It also fails with its previous file: " + again + ". ";
-    }
-    if (why.empty() || can_roll_back) fs::remove(node.pending_file());
-    if (!why.empty()) fail(outcome + "See: journalctl -u " + node.service());
+    if (const auto why = restart(node, node.values, waits); !why.empty())
+      fail(node.service() + " failed: " + why + ". " + (can_roll_back ? roll_back(node, waits) : "")
+           + "See: journalctl -u " + node.service());
+    fs::remove(node.pending_file());
   }
 
   const rollout_options& options_;
+  fs::path program_ = fs::read_symlink("/proc/self/exe");
   std::vector<rollout_node> nodes_;
   std::string host_;
   std::uint16_t port_ = 0; ///< of this machine's name server
@@ -329,6 +351,10 @@ void add_rollout_command(CLI::App& cluster, action& chosen) {
   };
   folder->needs(add_list("--nodes", options->nodes, "The nodes of FOLDER"));
   add_list("--removed", options->removed, "Nodes to disable; their stores are kept");
+  // Only for the package's postinst, which keeps that file on the program's file system.
+  command->add_option("--previous-program", options->previous_program)
+    ->check(CLI::ExistingFile)
+    ->group("");
   command
     ->add_option("--timeout", options->timeout_seconds,
                  "Limit of each wait, in seconds; 600 by default")

@@ -44,15 +44,17 @@ int access_as_service(fs::path path, int mode) {
 
 } // namespace
 
-bool systemctl(std::vector<std::string> words) {
+bool systemctl(std::vector<std::string> words, std::chrono::seconds limit) {
   words.insert(words.begin(), "systemctl");
+  if (limit.count() > 0)
+    words.insert(words.begin(), {"timeout", "--foreground", std::to_string(limit.count())});
   std::vector<char*> arguments(words.size() + 1);
   std::ranges::transform(words, arguments.begin(), [](std::string& one) { return one.data(); });
   pid_t child = 0;
   if (const int error =
         ::posix_spawnp(&child, arguments[0], nullptr, nullptr, arguments.data(), environ))
     throw command_failed(exit_code::failed,
-                         std::string{"cannot run systemctl: "} + std::strerror(error));
+                         "cannot run " + words.front() + ": " + std::strerror(error));
   return exit_code_of(child) == 0;
 }
 

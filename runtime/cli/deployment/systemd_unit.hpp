@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -14,8 +15,8 @@ namespace cafmq::program {
 
 inline constexpr const char* installed_config_folder = "/etc/cafmq";
 
-/// Runs systemctl, and returns whether it has succeeded.
-bool systemctl(std::vector<std::string> words);
+/// Runs systemctl, and returns whether it has succeeded within `limit`; 0: there is no limit.
+bool systemctl(std::vector<std::string> words, std::chrono::seconds limit = {});
 
 /// The user that runs the nodes.
 security_folder::owner service_user();
