@@ -181,8 +181,11 @@ private:
                         : one.fault == replica_fault::disk_refuses ? "is full or failing"
                         : one.fault == replica_fault::stalled_disk ? "is stalled"
                                                                    : nullptr;
-    if (one.is_running && fault != nullptr)
-      add(state::too_few_replicas, weight::risk, "the disk of " + replica + " " + fault,
+    // A replica whose disk stays stalled stops reporting.
+    if (one.is_running ? fault != nullptr : one.fault == replica_fault::stalled_disk)
+      add(state::too_few_replicas, weight::risk,
+          "the disk of " + replica + " "
+            + (one.is_running ? fault : "was stalled at its last report"),
           "Check its free space, its load and the kernel log.");
   }
 
