@@ -90,7 +90,8 @@ void check_source(live_cluster& cluster, const master& source, differences& to) 
   const auto topics = cluster.calls().ask_json(
     source.address, {remoting::request_code::get_all_topic_configs}, "list its topics");
   for (const auto& item : member(topics, "topicQueueMappingDetailMap").items())
-    to.push_back({true, "topic " + item.key(), "is a static topic, which CafMQ does not support"});
+    to.push_back(
+      {true, "topic " + item.key(), "is a static topic, whose queues cannot be migrated"});
   if (has_flag(cluster, source, "aclEnable") && !has_flag(cluster, source, "authenticationEnabled"))
     to.push_back(
       {false, subject, "its users are in plain_acl.yml; give CafMQ's brokers a copy of that file"});

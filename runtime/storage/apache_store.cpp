@@ -210,7 +210,7 @@ std::vector<finding> apache_store_remarks(const std::string& root) {
          "consumers acknowledge all messages first");
   if (const auto mapping = store.read_small("config/topicQueueMapping.json");
       mapping && mapping->value_or("").find("hostedQueues") != std::string::npos)
-    note("static topics are not supported; their queues become ordinary queues");
+    note("the mappings of static topics are not migrated; their queues become ordinary queues");
   return found;
 }
 

@@ -121,8 +121,9 @@ void look_at_console(const console_config& console, std::vector<symptom>& found)
   look_at_port("console", console.bind_address, console.listen_port, found);
   if (is_loopback(console.bind_address)) return;
   if (console.users_file.empty() && !console.cluster_users)
-    found.push_back({weight::note, "the console has no users, so nobody can open its pages",
-                     "Set console.clusterUsers or console.usersFile: docs/console.md"});
+    found.push_back(
+      {weight::note, "the console has no users, so nobody can open its pages",
+       "Set console.clusterUsers or console.usersFile: docs/security.md#console-login"});
   else if (!console.use_tls)
     found.push_back({weight::risk, "the console receives passwords over the network unencrypted",
                      "Set console.useTLS, unless a proxy encrypts."});

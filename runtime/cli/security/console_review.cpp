@@ -49,7 +49,7 @@ std::vector<symptom> review_console_users(const std::string& file, const client_
          .append(" holds a replaced password of user ")
          .append(name)
          .append(": the brokers refuse it, but it opens each console that reads this file"),
-       "Remove that line, and set console.clusterUsers: docs/console.md"});
+       "Remove that line, and set console.clusterUsers: docs/security.md#console-login"});
   return found;
 }
 

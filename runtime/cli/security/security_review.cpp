@@ -48,11 +48,11 @@ void review_users(const settings& values, bool is_exposed, std::vector<symptom>&
   const auto& broker = values.broker;
   if (broker.authenticates() && !broker.authorizes())
     found.push_back({symptom::weight::note, "each user may use all topics and groups",
-                     "Set broker.aclEnable to apply policies: docs/authorization.md"});
+                     "Set broker.aclEnable to apply policies: docs/security.md#users"});
   if (!broker.authenticates() && is_exposed && values.node.tls_server_trust_cert_path.empty())
     found.push_back({symptom::weight::risk,
                      "anyone who reaches the broker can send and consume without a user",
-                     "Set broker.aclEnable: docs/authorization.md"});
+                     "Set broker.aclEnable: docs/security.md#users"});
 }
 
 } // namespace
