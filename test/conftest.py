@@ -1,13 +1,16 @@
 """The options and fixtures of all suites, and the reports that .ci/steps reads."""
 
+import filecmp
 import os
 import re
 import signal
+import subprocess
 from pathlib import Path
 
 import pytest
 from harness import namespaces, traffic
 from harness.cluster import Cluster
+from harness.commands import PROGRAM, ROOT
 
 ALL_SKIPPED = 77
 
@@ -19,7 +22,8 @@ def duration(text):
 def pytest_addoption(parser):
     add = parser.getgroup("cafmq", "CafMQ (the variable CAFMQ names the program; the default is build/cafmq)").addoption
     add("--logs", type=os.path.abspath, metavar="FOLDER", help="keep the logs and ledgers of each test there")
-    add("--case", action="append", default=[], help="clients, conformance, differential: only this client, class or case; repeatable")
+    add("--case", action="append", default=[],
+        help="clients, conformance, differential, installing: only this client, class, case or stage; repeatable")
     add("--all", action="store_true", help="conformance: the whole baseline")
     add("--write", action="store_true", help="clients: write the table into docs/clients.md")
     add("--seed", type=int, help="differential: the first seed (default 1); soak: chooses the faults (default: random)")
@@ -29,7 +33,7 @@ def pytest_addoption(parser):
     add("--for", dest="seconds", type=duration, help="soak: how long, such as 90s, 10m or 1h")
     add("--rate", type=float, default=20, help="soak: messages per second")
     add("--megabytes", type=int, default=5000, help="tier: of message bodies; the disks take three fifths of that in memory")
-    add("--old", type=os.path.abspath, metavar="PROGRAM", help="upgrade: the former release (default: that of .ci/last-release)")
+    add("--old", type=os.path.abspath, metavar="PROGRAM", help="upgrade, installing: the former release (default: that of .ci/last-release)")
     add("--image", type=os.path.abspath, metavar="FILE", help="installing: the archive of the container image")
     add("--package", type=os.path.abspath, metavar="FILE", help="installing: the program's .deb")
 
@@ -58,6 +62,14 @@ def options(pytestconfig):
 def java_traffic():
     """Downloads and compiles the clients of harness.traffic before a test leaves the network."""
     traffic.compile_clients()
+
+
+@pytest.fixture(scope="session")
+def old(options):
+    """The program of the former release."""
+    program = options.old or subprocess.check_output([ROOT / ".ci/last-release"], text=True).strip()
+    assert not filecmp.cmp(program, PROGRAM, shallow=False), "the old and the new program are the same"
+    return program
 
 
 @pytest.fixture

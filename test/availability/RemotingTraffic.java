@@ -27,7 +27,9 @@ public class RemotingTraffic {
     });
     AtomicBoolean consumes = new AtomicBoolean();
     Traffic.send((body, group) -> {
-      SendResult sent = producer.send(new Message(name, body), (queues, message, unused) -> queues.get(group % queues.size()), null);
+      // The client repeats a send only if it may choose the queue.
+      SendResult sent = name.endsWith("-unordered") ? producer.send(new Message(name, body))
+          : producer.send(new Message(name, body), (queues, message, unused) -> queues.get(group % queues.size()), null);
       if (sent.getSendStatus() != SendStatus.SEND_OK) throw new IllegalStateException(sent.getSendStatus().name());
       if (!consumes.getAndSet(true)) consumer.start(); // it cannot wait for a cold JVM's first TLS handshake
     });

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 final class Traffic {
   /** Message n belongs to the FIFO group n % GROUPS. */
   static final int GROUPS = 16;
-  static final long PAUSE_MS = 25;
+  static final long PAUSE_MS = Long.getLong("pause", 25);
 
   interface Sender {
     /** Returns only after SEND_OK. */
@@ -24,6 +24,7 @@ final class Traffic {
         sender.send(Integer.toString(number).getBytes(StandardCharsets.UTF_8), number % GROUPS);
         record("acknowledged", Integer.toString(number++));
       } catch (Exception why) {
+        record("failed", Integer.toString(number));
         System.err.println(java.time.Instant.now() + " message " + number + ": " + why);
       }
     }

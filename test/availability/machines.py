@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from harness import namespaces
+from harness import disks, namespaces
 from harness.cluster import SMALL_STORE, Cluster
 from harness.commands import ROOT, call, expect
 from harness.ports import BROKER, CONSOLE, NAMES, PROXY
@@ -163,17 +163,7 @@ listen cafmq
         expect(shutil.disk_usage(self.disk(machine)).free < 1 << 20, "the disk is not full")
 
     def freeze_disk(self, machine: int, seconds: float) -> None:
-        """Again and again, so that each write waits up to `seconds`. It ends with this process, however that exits."""
-        expect(self.disk(machine).is_mount(), "the machine has no file system of its own")
-        script = f"""trap '' PIPE
-            until [ "$status" = 1 ]; do # the end of its input
-              fsfreeze --freeze "$0" || exit
-              echo 2>/dev/null; read -rt {seconds}; status=$?
-              fsfreeze --unfreeze "$0"; sleep 0.02
-            done"""
-        freezer = self.enter_context(subprocess.Popen(["bash", "-c", script, self.disk(machine)], stdin=subprocess.PIPE,
-                                                      stdout=subprocess.PIPE, start_new_session=True))
-        expect(freezer.stdout and freezer.stdout.readline(), "the file system cannot be frozen")
+        self.enter_context(disks.frozen(self.disk(machine), seconds))
 
     def _false_clock(self, machine: int) -> list[str]:
         library = call("faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD").strip()

@@ -18,6 +18,7 @@ class Ledger:
         self.acknowledged: dict[int, float] = {}
         self.delivered: dict[int, float] = {}  # for the first time
         self.overtaking: list[int] = []
+        self.failures: list[float] = []  # of sends, after the SDK's own attempts
         self.repeated = 0
         self.has_stopped = False
         for line in output.split("\n")[:-1]:
@@ -26,6 +27,8 @@ class Ledger:
                     self.acknowledged[int(number)] = int(nanoseconds) / 1e9
                 case ["delivered", number, nanoseconds]:
                     self._deliver(int(number), int(nanoseconds) / 1e9)
+                case ["failed", _, nanoseconds]:
+                    self.failures.append(int(nanoseconds) / 1e9)
                 case ["stopped", _, _]:
                     self.has_stopped = True
 

@@ -15,9 +15,10 @@ CLIENTS = {"grpc": ("GrpcTraffic", sdks.grpc_jars), "remoting": ("RemotingTraffi
 class Client:
     """A producer and a push consumer in one JVM. Their topic and group have its name."""
 
-    def __init__(self, cluster: Cluster, name: str, server: str, password: str) -> None:
+    def __init__(self, cluster: Cluster, name: str, server: str, password: str, pause_ms: int = 25) -> None:
         self.name, self.output = name, cluster.folder / f"{name}.out"
         *options, program = compile_clients()[name.split("-")[0]]
+        options.append(f"-Dpause={pause_ms}")
         self.process = cluster.spawn(*sdks.JAVA, *options, f"-Duser.home={cluster.folder}", program, server, "shop", password, name,
                                      name=name, stdin=subprocess.PIPE, bufsize=0)
 

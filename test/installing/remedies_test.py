@@ -1,6 +1,6 @@
 """Causes each health state and each symptom of troubleshooting.md, sees it named, follows the advice, and sees it clear.
 
-The mark `cures` lists a test's states, and a part of each of its rows of that page. It needs root, nftables and faketime."""
+The mark `cures` lists a test's states, and a part of each of its rows of that page. It needs root, Java, nftables and faketime."""
 
 import contextlib
 import itertools
@@ -8,9 +8,14 @@ import re
 import shutil
 import signal
 import sys
+import time
 
 import pytest
-from harness.commands import ROOT
+import remedies_elsewhere_test
+from harness import disks, namespaces
+from harness.cluster import SECRET
+from harness.commands import ROOT, call
+from harness.traffic import Client
 from harness.waiting import wait_for
 from light_machines import ADDRESSES, THREE
 from remedy_cluster import SETTINGS, RemedyCluster, clock
@@ -18,13 +23,6 @@ from remedy_cluster import SETTINGS, RemedyCluster, clock
 cures = pytest.mark.cures
 STANDBY = ["mq4", "mq5", "mq6"]
 BROKER_FILE = "/etc/cafmq/broker-a.json"
-UNTESTED = {
-    "The master's disk stalls": "test/availability stalls a disk, but does not ask doctor",
-    "Remoting sends fail for half a minute": "test/proxy covers the remedy on another cluster",
-    "there are no controllers": "the recommended cluster has controllers",
-    "`broker.conf` of Apache is refused": "test/migration covers the remedy on another cluster",
-    "`lag unknown`": "it needs a master that reports its status, but not its groups",
-}
 
 
 def symptoms():
@@ -35,10 +33,10 @@ def symptoms():
 
 def test_each_state_and_symptom_is_accounted_for():
     states = re.findall(r'\{"(\w+)", "Cafmq', (ROOT / "runtime/admin/reports/health_state.hpp").read_text())
-    tested = {name for test in globals().values() for mark in getattr(test, "pytestmark", []) if mark.name == "cures" for name in mark.args}
-    assert not tested & UNTESTED.keys()
+    tests = [*globals().values(), *vars(remedies_elsewhere_test).values()]
+    tested = {name for test in tests for mark in getattr(test, "pytestmark", []) if mark.name == "cures" for name in mark.args}
     left = {*states, *symptoms()}
-    for name in tested | UNTESTED.keys():
+    for name in tested:
         meant = [name] if name in states else [row for row in symptoms() if name in row]
         assert len(meant) == 1, f"'{name}' must name one state or row"
         left -= set(meant)
@@ -46,7 +44,7 @@ def test_each_state_and_symptom_is_accounted_for():
 
 
 @pytest.fixture(scope="module")
-def running():
+def running(java_traffic):
     clusters = []
     yield clusters
     for one in clusters:
@@ -428,10 +426,42 @@ def test_expired_messages(site):
     assert "kept" in site.cafmq("consume brief --group brief --idle-exit 3").splitlines()
 
 
+@pytest.mark.alters_cluster
+@cures("The master's disk stalls")
+def test_a_stalled_disk(site):
+    with stopped_slave(site) as host:  # a tmpfs cannot be frozen
+        call("mkfs.ext4", "-q", "-E", "root_owner=9876:9876", site.folder / host / "disk.img", "256M")
+        disk = site.store(host).parent
+        site.enter_context(namespaces.private_mount(disk, "-o", "loop", site.folder / host / "disk.img"))
+    site.await_master(3)
+    site.run(f"cluster promote broker-a {host[-1]}")
+    with disks.frozen(disk, 300):
+        wait_for(lambda: site.run("produce orders --count 1", code=None).returncode == 0, "another master accepts sends", 30)
+        site.names("too_few_replicas", f"the disk of .* {host}.* was stalled")
+    site.recovers()
+
+
+@pytest.mark.alters_cluster
+@cures("Remoting sends fail for half a minute")
+def test_remoting_clients_after_a_crash(site):
+    master, slave, _ = site.roles()
+    site.add_user("shop", "Topic:* Pub,Sub", "Group:* Sub")
+    clients = []
+    for name, port in ("remoting-direct", 9876), ("remoting-proxied", 8080):
+        site.run(f"topic create {name}")
+        clients.append(Client(site, name, f"{slave}:{port}", SECRET))
+        wait_for(clients[-1].is_flowing, f"messages flow over {name}")
+    crash = time.monotonic()
+    site.crash(master)
+    site.names("broker_missing", master)
+    wait_for(lambda: all(max(one.ledger().acknowledged.values()) > crash + 5 for one in clients), "both clients send again")
+    assert [max(one.ledger().failures, default=0) > crash for one in clients] == [True, False]
+
+
 # -- larger clusters
 
 @pytest.mark.alters_cluster
-@cures("draining", "disagreement", "A missing broker that will not return")
+@cures("draining", "disagreement", "A missing broker that will not return", "`lag unknown`")
 def test_a_second_broker_name(site):
     site.describe(brokers=["broker-a", "broker-b"])
     site.install(*THREE)
@@ -440,6 +470,15 @@ def test_a_second_broker_name(site):
     site.run("topic create prices --broker broker-b")
     site.follow("disagreement", "topic update --type", "normal", "prices")
     site.recovers()
+    site.topic("spread", 1)
+    site.consume("spread", 1)
+    site.signal(signal.SIGSTOP, *THREE, node="broker-b")
+    assert "lag unknown" in site.cafmq("group list", code=None)
+    site.names("group_problem", "its lag is unknown.* cafmq cluster show")
+    assert re.search("broker-b.*respon", site.cafmq("cluster show", code=None))
+    site.signal(signal.SIGCONT, *THREE, node="broker-b")
+    site.recovers()
+    assert "lag unknown" not in site.cafmq("group list")
     drain = site.spawn(site.program, "cluster", "drain", "broker-b", name="drain")
     command = site.names("draining", r"cafmq (cluster drain [\w-]+).* add (--cancel)")
     drain.kill()

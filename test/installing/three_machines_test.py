@@ -1,8 +1,9 @@
-"""Runs the manual's commands for a cluster, and for the replacement of a machine.
+"""Runs the manual's commands for a cluster, and for the changes and repairs that follow.
 
 --package names the .deb. Each machine is a fresh Debian with systemd, in a network namespace of its own. Apache's Java clients send
 and consume all the time. `ssh` and `scp` are stand-ins that enter the machines."""
 
+import contextlib
 import functools
 import json
 import os
@@ -15,17 +16,18 @@ from pathlib import Path
 
 import pytest
 from harness import namespaces, sdks, waiting
-from harness.cluster import Cluster
-from harness.commands import ROOT, call, expect
-from harness.traffic import CLIENTS, Client, compile_clients
+from harness.cluster import SECRET, Cluster
+from harness.commands import ROOT, call, expect, whole_lines
+from harness.traffic import CLIENTS, Client
+from light_machines import STORE, THREE
 
 wait_for = functools.partial(waiting.wait_for, seconds=90, interval=0.25)
 
-ADDRESSES = {"mq1": "10.78.0.1", "mq2": "10.78.0.2", "mq3": "10.78.0.3", "mq4": "10.78.0.4", "mq": "10.78.0.100"}
+ADDRESSES = {f"mq{number}": f"10.78.0.{number}" for number in range(1, 7)} | {"mq": "10.78.0.100"}
 HOSTS = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in ADDRESSES.items())
 STAND_INS = {
     "ssh": 'm=${1#*@}; shift; exec nsenter --all --target "$(cat "$WORK/$m.pid")" env -i PATH=/usr/sbin:/usr/bin sh -c "cd /root; $*"',
-    "scp": 'm=${3#*@}; exec cp -r "$2" "$WORK/${m%:}/root/"',
+    "scp": '[ "$1" != -r ] || shift; m=${2#*@}; exec cp -rL "$1" "$WORK/${m%:}/root/"',
 }
 
 
@@ -55,7 +57,7 @@ def nspawn(folder: Path) -> list[str]:
 class Site(Cluster):
     """The machines. The operator, the balancer and the clients are in this process' namespace."""
 
-    not_kept = ("system", "cluster", "other", "mq?")
+    not_kept = ("system", "cluster", "other", "mq?", "old", "*.deb")
 
     def __init__(self) -> None:
         super().__init__(parent="/var/tmp")
@@ -67,14 +69,16 @@ class Site(Cluster):
             (work / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
             (work / "bin" / name).chmod(0o755)
         self.variables = os.environ | {"PATH": f"{work}/bin:{os.environ['PATH']}", "WORK": str(work)}
+        self.program, self.environment = work / "bin/cafmq", self.variables
         (work / "hosts").write_text(HOSTS)
 
     def isolate(self) -> None:
         self.enter_context(namespaces.private_machines())
         self.enter_context(namespaces.private_mount("/etc/hosts", "--bind", self.folder / "hosts"))
         namespaces.add_switch(ADDRESSES["mq"])
+        namespaces.ip("link set switch address 02:00:00:00:00:01")  # or else each new machine can change it
 
-    def boot(self, name: str) -> None:
+    def boot(self, name: str, *options: str) -> None:
         call("cp", "-a", self.folder / "system", self.folder / name)
         namespaces.add_machine(name, ADDRESSES[name])
         # Each systemd needs a control group of its own.
@@ -83,7 +87,7 @@ class Site(Cluster):
         enter = "" if Path("/run/systemd/system").is_dir() else f"mkdir {group} && echo $$ >{group}/cgroup.procs; "
         self.callback(subprocess.run, ["find", group, "-depth", "-type", "d", "-delete"], capture_output=True)
         with (self.folder / f"{name}.console").open("wb") as console:
-            self.machines[name] = self.spawn("sh", "-c", enter + 'exec "$@"', "sh", *nspawn(self.folder / name), "--boot",
+            self.machines[name] = self.spawn("sh", "-c", enter + 'exec "$@"', "sh", *nspawn(self.folder / name), "--boot", *options,
                                              f"--network-namespace-path=/run/netns/{name}", stdin=subprocess.DEVNULL, stdout=console,
                                              stderr=console)
         self.callback(self.power_off, name)
@@ -105,7 +109,12 @@ class Site(Cluster):
             self.machines[name].wait(30)
 
     def shell(self, command: str, check: bool = True) -> str:
-        return call("bash", "-ec", command, cwd=self.folder, env=self.variables, code=0 if check else None)
+        return call("bash", "-ec", command, cwd=self.folder, env=self.variables, code=0 if check else None, seconds=900)
+
+    def log_tails(self) -> str:
+        for name in self.machines:
+            (self.folder / f"{name}.log").write_text(self.shell(f"journalctl -D {name}/var/log/journal -o cat -u 'cafmq@*'", check=False))
+        return super().log_tails()
 
     def follow(self, commands: list[str]) -> str:
         output = ""
@@ -218,11 +227,227 @@ def play(site: Site) -> None:
         print(f"{client.name}: {len(client.ledger().acknowledged)} messages, none lost or reordered", flush=True)
 
 
-def test_the_commands_of_the_manual(options):
+@pytest.fixture
+def package(options, java_traffic):
     if not options.package:
         pytest.fail("name the program's .deb with --package")
-    compile_clients()
+    return Path(options.package)
+
+
+def test_the_commands_of_the_manual(package):
     with Site() as site:
-        prepare_system(site.folder / "system", Path(options.package))
+        prepare_system(site.folder / "system", package)
         site.isolate()
         play(site)
+
+
+# -- changes under load
+
+def former_package(folder: Path, package: Path, program: str) -> Path:
+    """`package` with the program, the unit and the maintainer scripts of the last release."""
+    release, tree = (ROOT / ".ci/releases").read_text().split()[-1], folder / "old"
+    call("dpkg-deb", "--raw-extract", package, tree)
+    shutil.copy(program, tree / "usr/bin/cafmq")
+    files = {f"cafmq.{name}": tree / "DEBIAN" / name for name in ("preinst", "postinst", "prerm", "postrm")}
+    for name, file in (files | {"cafmq@.service": next(tree.rglob("cafmq@.service"))}).items():
+        if call("git", "ls-tree", release, f"cmake/package/debian/{name}", cwd=ROOT):
+            file.write_text(call("git", "show", f"{release}:cmake/package/debian/{name}", cwd=ROOT))
+        else:
+            file.unlink()
+    call("sed", "-i", f"s/^Version:.*/Version: {call(program, '--version').strip()}~/", tree / "DEBIAN/control")
+    call("dpkg-deb", "-Znone", "--build", tree, folder / "old.deb")
+    return folder / "old.deb"
+
+
+class LoadedSite(Site):
+    """It has small disks, and three Java clients. The topic of the ordered remoting client stays on broker-a."""
+
+    kept_since = 0.0  # a removed broker name takes its consumed messages with it
+
+    def launch(self) -> None:
+        self.boot_all(THREE)
+        init, *rest = commands_of("docs/installing.md", "Run a cluster")[0]
+        self.follow([init])
+        for file in self.folder.glob("cluster/mq?/broker-a.json"):  # the only way in release 1.3
+            settings = json.loads(file.read_text())
+            settings["store"] |= STORE | {"cleanResourceInterval": 1000, "fileReservedTime": 720}
+            file.write_text(json.dumps(settings, indent=2) + "\n")
+        self.follow(rest)
+        self.await_master(3)
+        self.load_balancer()
+        self.add_user("shop", "Topic:* Pub,Sub", "Group:* Sub")
+        self.run("group set grpc --fifo on")
+        self.clients = []
+        for name, port, options in ("grpc", 9876, "--type fifo"), ("remoting", 8080, "--broker broker-a"), ("remoting-unordered", 8080, ""):
+            self.run(f"topic create {name} --queues 2 {options}")
+            self.clients.append(Client(self, name, f"mq:{port}", SECRET, pause_ms=100))
+            wait_for(self.clients[-1].is_flowing, f"messages flow over {name}")
+
+    def boot_all(self, names: list[str]) -> None:
+        for name in names:
+            self.boot(name, "--tmpfs=/var/lib/cafmq:size=150m")
+            self.shell(f"ssh {name} chown cafmq: /var/lib/cafmq")
+
+    def roll_out(self, fails: bool = False, **keys: object) -> str:
+        """Replaces keys of the cluster file, and runs the manual's commands."""
+        init, loop = commands_of("docs/operating.md", "Roll out a change")[0]
+        file = self.folder / "cluster/operator/cluster.json"
+        if keys:
+            file.write_text(json.dumps(json.loads(file.read_text()) | keys))
+        return self.follow([init, f"{'!' if fails else ''} {loop} 2>&1"])
+
+    def process(self, name: str, node: str) -> str:
+        return self.shell(f"ssh {name} systemctl show --value -p MainPID cafmq@{node}").strip()
+
+    def processes(self, *names: str) -> list[str]:
+        return [self.process(name, node) for name in names for node in ("name-server", "broker-a")]
+
+    def values(self, key: str) -> list[str]:
+        """That of each replica."""
+        return [str(one["value"]) for one in self.ask(f"config get {key}")]
+
+    def await_deliveries(self) -> None:
+        """Each client has sent again, and has got everything that was acknowledged until then."""
+        now = time.monotonic()
+        for client in self.clients:
+            wait_for(lambda one=client: max(one.ledger().acknowledged.values()) > now, f"{client.name} sends", interval=1)
+            sent = client.ledger().acknowledged.keys()
+            wait_for(lambda one=client, due=sent: due <= one.ledger().delivered.keys(), f"{client.name} gets all messages", interval=1)
+            assert "unordered" in client.name or not client.ledger().overtaking
+
+    @contextlib.contextmanager
+    def no_failed_send(self, proxy_restarts: int = 0):
+        """A proxy's restart closes its connections, and Java's remoting client does not repeat a send to a chosen queue."""
+        before = [len(one.ledger().failures) for one in self.clients]
+        yield
+        self.await_deliveries()
+        failed = {one.name: len(one.ledger().failures) - count for one, count in zip(self.clients, before, strict=True)}
+        print(f"failed sends: {failed}", flush=True)
+        assert failed.pop("remoting") <= proxy_restarts and not any(failed.values())
+
+    def audit(self) -> None:
+        """A new group finds everything that was acknowledged."""
+        for client in self.clients:
+            sent = {number for number, at in client.ledger().acknowledged.items() if at > self.kept_since or client.name == "remoting"}
+            reader = self.spawn(self.program, "consume", client.name, "--group", f"audit-{client.name}", "--orderly", "--from", "first",
+                                name=f"audit-{client.name}")
+            output = self.folder / f"audit-{client.name}.out"
+            wait_for(lambda file=output, due=sent: due <= set(map(int, whole_lines(file))), f"{client.name} has all messages", interval=1)
+            reader.terminate()
+            print(f"{client.name}: {len(client.ledger().acknowledged)} messages, none lost", flush=True)
+
+
+def upgrade(site: LoadedSite) -> None:
+    """At first, a check in the unit rejects the new program, after it has opened the store of mq1."""
+    def runs(name: str, node: str, tree: str) -> None:
+        site.shell(f"ssh {name} cat /proc/{site.process(name, node)}/exe | cmp - {tree}/usr/bin/cafmq")
+
+    [[loop]] = commands_of("docs/upgrading.md", "When an upgrade fails")
+    site.shell("dpkg-deb --fsys-tarfile cafmq.deb | tar -x --keep-directory-symlink -C system")  # for the operator and later machines
+    rejection = site.folder / "mq1/etc/systemd/system/cafmq@broker-a.service.d/reject.conf"
+    rejection.parent.mkdir(exist_ok=True)
+    rejection.write_text("[Service]\nExecStartPost=/usr/bin/cmp /usr/bin/cafmq /opt/cafmq\n")
+    site.shell("ssh mq1 cp /usr/bin/cafmq /opt")
+    with site.no_failed_send(proxy_restarts=4):
+        others = site.processes("mq2", "mq3")
+        assert "It runs with its previous program again" in site.follow([f"! {loop} 2>&1"])
+        runs("mq1", "broker-a", "old")
+        assert site.processes("mq2", "mq3") == others
+        rejection.unlink()
+        site.follow(["ssh mq1 dpkg --configure cafmq", loop])
+        for name in THREE:
+            for node in ("name-server", "broker-a"):
+                runs(name, node, "system")
+    assert not list(site.folder.glob("mq?/usr/lib/cafmq-upgrade"))
+
+
+def change_a_setting(site: LoadedSite) -> None:
+    with site.no_failed_send():
+        assert "new master" in site.roll_out(overrides={"*/broker-a": {"store": {"flushDiskType": "SYNC_FLUSH"}}})
+    assert site.values("flushDiskType") == ["SYNC_FLUSH"] * 3
+
+
+def try_bad_settings(site: LoadedSite) -> None:
+    good = json.loads((site.folder / "cluster/operator/cluster.json").read_text()).get("overrides", {})
+    others = site.processes("mq2", "mq3")
+    with site.no_failed_send(proxy_restarts=1):
+        for path, result in ("/var/lib/absent/log", "Nothing was changed"), ("/var/lib/cafmq", "It runs with its previous file again"):
+            assert result in site.roll_out(fails=True, overrides=good | {"*/name-server": {"node": {"logFile": path}}})
+        site.roll_out(overrides=good)
+    assert site.processes("mq2", "mq3") == others
+
+
+def add_and_remove_a_broker_name(site: LoadedSite) -> None:
+    def is_used(topic: str) -> bool:
+        return any(one.get("maxOffset") and "broker-b" in one.values() for one in site.ask(f"topic show {topic}"))
+
+    with site.no_failed_send():
+        site.roll_out(brokers=["broker-a", "broker-b"])
+        site.await_master(3, 3)
+        wait_for(lambda: is_used("remoting-unordered") and is_used("grpc"), "the clients send to broker-b", seconds=150, interval=3)
+        assert site.values("fileReservedTime") == ["720"] * 6
+        site.follow(["cafmq cluster drain broker-b", *(f"ssh {name} systemctl stop cafmq@broker-b" for name in THREE)])
+        site.run("cluster forget broker-b")
+        assert site.roll_out(brokers=["broker-a"]).count("cafmq@broker-b is removed") == 3
+    site.kept_since = time.monotonic()
+
+
+def fill_the_disks(site: LoadedSite) -> None:
+    def full_replicas() -> int:
+        return sum(one["state"] == "disk_full" for one in site.ask("doctor", code=None))
+
+    site.run("topic create runaway")
+    flood = site.run("produce runaway --count 400 --size 400000 --rate 15 --set compressMsgBodyOverHowmuch=1000000", code=1)
+    assert "disk full" in flood.stderr
+    wait_for(lambda: full_replicas() == 3, "doctor names three full disks", interval=2)
+    assert "the largest topics are runaway (" in site.cafmq("doctor", code=1)
+    site.run("topic delete runaway")
+    wait_for(lambda: full_replicas() == 0, "the disks are freed", interval=2)
+    site.await_master(3)
+
+
+def rebuild(site: LoadedSite) -> None:
+    """The clients keep running. A backup has what was acknowledged before it, so they lose their balancer first."""
+    spare = ["mq4", "mq5", "mq6"]
+    site.balancer.kill()
+    site.balancer = None
+    master = f"mq{site.await_master(3)}"
+    site.shell(f"ssh {master} cafmq backup create backup --config /etc/cafmq/broker-a.json")
+    for name in THREE:
+        site.power_off(name)
+        shutil.rmtree(site.folder / "cluster" / name)
+    site.boot_all(spare)
+    site.follow([f"cafmq cluster init cluster --rebuild --hosts {','.join(spare)}",
+                 *(f"scp -r cluster/{name} {name}:" for name in spare), f"scp -r {master}/root/backup mq4:",
+                 "ssh mq4 'cafmq backup restore backup --config mq4/broker-a.json && chown -R cafmq: /var/lib/cafmq'",
+                 *(f"ssh {name} {name}/install" for name in spare)])
+    site.load_balancer()
+    site.await_master(3)
+    site.await_deliveries()
+    assert site.values("fileReservedTime") == ["720"] * 3
+
+
+STAGES = {"setting": change_a_setting, "bad-setting": try_bad_settings, "broker-name": add_and_remove_a_broker_name,
+          "full-disks": fill_the_disks, "rebuild": rebuild}
+
+
+def test_changes_under_load(package, options, request):
+    """--case selects stages. With `upgrade`, the cluster begins with the last release."""
+    chosen = options.case or ["upgrade", *STAGES]
+    assert set(chosen) <= {"upgrade", *STAGES}, f"the stages are upgrade, {', '.join(STAGES)}"
+    with LoadedSite() as site:
+        (site.folder / "cafmq.deb").symlink_to(package)
+        first = former_package(site.folder, package, request.getfixturevalue("old")) if "upgrade" in chosen else package
+        prepare_system(site.folder / "system", first)
+        site.isolate()
+        site.launch()
+        if "upgrade" in chosen:
+            upgrade(site)
+        with site.no_failed_send(proxy_restarts=3 if "upgrade" in chosen else 0):
+            site.roll_out()  # takes the edited folders over
+        for name, stage in STAGES.items():
+            if name in chosen:
+                print(f"stage: {name}", flush=True)
+                stage(site)
+                site.await_deliveries()
+        site.audit()

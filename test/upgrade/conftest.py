@@ -1,19 +1,9 @@
 """The former release, for the tests of a live upgrade."""
 
-import filecmp
-import subprocess
-
 import pytest
 from harness import sdks
-from harness.commands import PROGRAM, ROOT
+from harness.commands import ROOT
 from harness.controlled import ControlledCluster
-
-
-@pytest.fixture(scope="session")
-def old(options):
-    program = options.old or subprocess.check_output([ROOT / ".ci/last-release"], text=True).strip()
-    assert not filecmp.cmp(program, PROGRAM, shallow=False), "the old and the new program are the same"
-    return program
 
 
 @pytest.fixture
