@@ -11,6 +11,8 @@
 #include <unistd.h>
 #include <vector>
 
+#include "runtime/net/host_resolver.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -76,6 +78,26 @@ private:
   std::vector<pollfd> open_;
 };
 
+/// Null: the host is a name.
+std::shared_ptr<addrinfo> numeric_target(const host_port& address) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  hints.ai_flags = AI_NUMERICHOST;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found)
+      != 0)
+    return nullptr;
+  return {found, ::freeaddrinfo};
+}
+
+resolved_host addresses_to_dial(const host_port& address) {
+  if (numeric_target(address)) return {0, {address.host}};
+  constexpr std::chrono::milliseconds dns_patience{200};
+  // Never destroyed: an application's static client may still dial while the process exits.
+  static auto* const resolver = new host_resolver{look_up_host, dns_patience};
+  return resolver->resolve(address.host);
+}
+
 } // namespace
 
 caf::expected<host_port> parse_address(std::string_view address) {
@@ -96,15 +118,12 @@ caf::expected<host_port> parse_address(std::string_view address) {
 }
 
 caf::expected<int> dial(const host_port& address, std::chrono::milliseconds limit) {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  int unresolved =
-    ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found);
-  if (unresolved != 0) return unreachable(address, ::gai_strerror(unresolved));
-  std::unique_ptr<addrinfo, void (*)(addrinfo*)> guard{found, ::freeaddrinfo};
+  const auto found = addresses_to_dial(address);
+  if (found.failure != 0) return unreachable(address, ::gai_strerror(found.failure));
   int failure = ENOENT;
-  for (auto* candidate = found; candidate != nullptr; candidate = candidate->ai_next) {
+  for (const auto& host : found.addresses) {
+    const auto candidate = numeric_target({host, address.port});
+    if (!candidate) continue;
     const int result = connect_attempts{*candidate}.run(limit);
     if (result >= 0) return result;
     failure = -result;
