@@ -5,6 +5,7 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/type_ids.hpp"
+#include "runtime/net/call_after_actor.hpp"
 
 namespace cafmq {
 
@@ -16,15 +17,6 @@ constexpr std::chrono::seconds address_lookup_limit{10};
 constexpr std::size_t mapped_replicas_max = 10'000;
 /// A firewall can drop packets to the client address, so the other dial does not wait for its end.
 constexpr std::chrono::milliseconds second_dial_delay{500};
-
-/// The timeout of a request that is never sent is a timer that needs no message of the actor.
-void call_after(caf::scheduled_actor* self, std::chrono::milliseconds delay,
-                const std::function<void()>& action) {
-  const auto id = self->new_request_id(caf::message_priority::normal);
-  self->request_response_timeout(caf::duration{delay}, id);
-  pending_response<caf::unit_t>{self, id.response_id()}.then([](const caf::unit_t&) {},
-                                                             [=](const caf::error&) { action(); });
-}
 
 struct dial_race {
   std::string node_address;

@@ -23,6 +23,7 @@
 #include "runtime/net/broker_dialing_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
+#include "runtime/net/peer_links_actor.hpp"
 #include "runtime/net/refusal_log.hpp"
 #include "runtime/net/remote_connector_actor.hpp"
 #include "runtime/net/remoting_socket.hpp"
@@ -215,7 +216,10 @@ struct connector_state {
   template <class Link>
   using dials = std::map<std::string, std::vector<caf::typed_response_promise<Link>>>;
   std::tuple<dials<name_server_link>, dials<broker_link>, dials<controller_link>> open_dials;
-  broker_dialing brokers; ///< a node tells it of no name server
+  broker_dialing brokers; ///< of a client
+  /// Of a node. A client dials again to let a load balancer choose another server.
+  std::tuple<peer_links<name_server_link>, peer_links<broker_link>, peer_links<controller_link>>
+    peers;
 };
 
 using node_connector_inbox = connector_handle::extend_with<proxy_owner>;
@@ -251,11 +255,13 @@ caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& 
                  Connect{address})
       .then([=](const Link& link) { then(link); }, [=](const caf::error& why) { then(why); });
   };
-  if constexpr (std::is_same_v<Link, broker_link>)
+  if (terms->is_for_node)
+    std::get<peer_links<Link>>(self->state.peers).connect(self, to.address, dial_at, respond);
+  else if constexpr (std::is_same_v<Link, broker_link>)
     self->state.brokers.connect(self, to.address, dial_at, respond);
   else if constexpr (std::is_same_v<Link, name_server_link>)
     dial_at(to.address, [=](const caf::expected<Link>& link) {
-      if (link && !terms->is_for_node) self->state.brokers.add_name_server(self, to.address, *link);
+      if (link) self->state.brokers.add_name_server(self, to.address, *link);
       respond(link);
     });
   else
@@ -281,11 +287,13 @@ node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
   self->set_down_handler([=](const caf::down_msg& down) {
     for (auto& [address, proxy] : self->state.apache_servers)
       if (proxy.handle == down.source) proxy.handle = nullptr;
+    std::apply([&](auto&... links) { (links.forget(down.source), ...); }, self->state.peers);
   });
   self->set_exit_handler([=](const caf::exit_msg& exit) {
     for (const auto& [address, proxy] : std::exchange(self->state.apache_servers, {}))
       if (proxy.handle) self->send_exit(proxy.handle, exit.reason);
     self->state.open_dials = {}; // the promises refer to this actor
+    std::apply([](auto&... links) { (links.clear(), ...); }, self->state.peers);
     self->quit(exit.reason);
   });
   return {

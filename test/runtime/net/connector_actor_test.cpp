@@ -1,3 +1,4 @@
+#include <caf/io/middleman.hpp>
 #include <caf/scoped_actor.hpp>
 #include <doctest/doctest.h>
 #include <netinet/in.h>
@@ -157,6 +158,24 @@ TEST_CASE_FIXTURE(fixture, "connector: requests for one address share the dial t
                        });
     CHECK(slow.count_connections() == 1);
   }
+}
+
+TEST_CASE_FIXTURE(fixture, "connector: a node uses a link again for as long as its server runs") {
+  caf::anon_send_exit(connector, caf::exit_reason::user_shutdown);
+  connector = spawn_node_connector(*near, 5s, nullptr);
+  const auto port = publish(*far, broker, "127.0.0.1", 0);
+  const auto first = connect_to_broker(local(port));
+  REQUIRE(first);
+  REQUIRE(far->middleman().close(*port)); // a dial would fail from now on
+  const auto second = connect_to_broker(local(port));
+  REQUIRE(second);
+  CHECK(second->handle.id() == first->handle.id());
+  caf::anon_send_exit(broker, caf::exit_reason::user_shutdown);
+  CHECK_FALSE(connect_to_broker(local(port)));
+  broker = test::spawn_fake_broker(*far, std::make_shared<test::fake_broker_script>());
+  const auto successor = connect_to_broker(local(publish(*far, broker, "127.0.0.1", *port)));
+  REQUIRE(successor);
+  CHECK(successor->handle.id() == broker.id());
 }
 
 } // namespace connector_actor_test
