@@ -7,7 +7,6 @@
 #include <caf/io/network/multiplexer.hpp>
 #include <caf/send.hpp>
 #include <chrono>
-#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -26,9 +25,10 @@
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/basp_scribe.hpp"
-#include "runtime/net/client_admission.hpp"
+#include "runtime/net/client_connection_state_actor.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/site_forwarder_actor.hpp"
+#include "runtime/system/event_loop.hpp"
 
 namespace cafmq {
 
@@ -36,12 +36,14 @@ namespace cafmq {
 struct connection_evicted {};
 struct connection_displaced {};
 struct permit_returned {};
+struct handshake_due {};
 
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::connection_evicted)
 CAFMQ_LOCAL_MESSAGE(cafmq::connection_displaced)
 CAFMQ_LOCAL_MESSAGE(cafmq::permit_returned)
+CAFMQ_LOCAL_MESSAGE(cafmq::handshake_due)
 
 namespace cafmq {
 
@@ -51,8 +53,6 @@ namespace io = caf::io;
 using gateway::client_input;
 using gateway::client_output;
 
-/// How much is read at once: little from a client that is quiet, for there may be thousands.
-constexpr std::size_t read_bytes_min = std::size_t{2} * 1024;
 constexpr std::size_t read_bytes_max = std::size_t{16} * 1024;
 constexpr std::size_t large_read_bytes = std::size_t{256} * 1024; // of a frame that is much longer
 /// What a session works on, beyond which its client waits.
@@ -63,32 +63,6 @@ constexpr std::size_t unread_bytes_max = std::size_t{64} * 1024 * 1024;
 constexpr std::size_t tight_open_bytes_max = std::size_t{2} * 1024 * 1024;
 /// Requests with large responses that are served at once.
 constexpr std::size_t permits_max = 4;
-
-/// One connection of a client.
-struct client_connection_state : client_admission {
-  static inline const char* name = "client_connection";
-
-  io::connection_handle socket;
-  io::scribe_ptr scribe;
-  gateway::client_session session; ///< null until the first request
-  remoting::frame_cutter cutter;
-  client_terms_ptr terms;
-  /// The first bytes, while they may be a PROXY header.
-  std::optional<std::vector<char>> start = std::vector<char>{};
-  std::shared_ptr<gateway::memory_account> account;
-  gateway::memory_lease memory;
-  std::list<std::vector<char>> awaiting_permit; ///< they count in `open_bytes`
-  std::size_t permits = 0;
-  bool has_spoken = false;
-  std::optional<bool> is_grpc; ///< by the first byte, after decryption
-  std::size_t read_bytes = read_bytes_min;
-  std::size_t heartbeat_bytes = 0; ///< the largest; a session may keep one to repeat it
-  std::size_t open_bytes = 0;
-  std::size_t unread_bytes = 0;
-  bool is_forwarded = false; ///< to the other site
-  bool is_halted = false;
-  bool is_heard = true; ///< since the last look
-};
 
 using connection_actor = caf::stateful_actor<client_connection_state, io::broker>;
 using connection_pointer = connection_actor*;
@@ -372,6 +346,25 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   take_frames(self, std::move(*frames));
 }
 
+void begin_handshake(connection_pointer self) {
+  if (const auto hello = std::exchange(self->state.hello, {}); !hello.empty())
+    take_bytes(self, hello);
+}
+
+/// The response to a TLS hello costs as much as a hundred sends, so connected clients and the other
+/// site go first. The socket is still read: a client that gives up meanwhile costs no handshake.
+void take_or_defer(connection_pointer self, const std::vector<char>& received) {
+  auto& state = self->state;
+  if (state.hello.empty()) {
+    auto* loop = state.has_spoken || state.is_site_link ? nullptr : event_loop::current();
+    if (loop == nullptr || received.front() != tls_session::first_byte)
+      return take_bytes(self, received);
+    loop->defer(notifier<handshake_due>(self));
+  }
+  state.hello.insert(state.hello.end(), received.begin(), received.end());
+  if (state.hello.size() > read_bytes_max) begin_handshake(self);
+}
+
 /// Takes the PROXY header off the first bytes, if there is one.
 void take_start(connection_pointer self, std::vector<char>& start,
                 const std::vector<char>& received) {
@@ -397,7 +390,7 @@ void take_start(connection_pointer self, std::vector<char>& start,
                                  + (state.is_site_link ? 1 : 0),
                                start.end()};
   state.start.reset();
-  if (!rest.empty()) take_bytes(self, rest);
+  if (!rest.empty()) take_or_defer(self, rest);
 }
 
 void take_output(connection_pointer self, client_output& output) {
@@ -446,10 +439,11 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
   return {
     [=](io::new_data_msg& news) {
       auto& start = self->state.start;
-      start ? take_start(self, *start, news.buf) : take_bytes(self, news.buf);
+      start ? take_start(self, *start, news.buf) : take_or_defer(self, news.buf);
       // CAF reads into this buffer again, and never shrinks it.
       if (news.buf.capacity() > 2 * self->state.read_bytes) news.buf = std::vector<char>{};
     },
+    [=](handshake_due) { begin_handshake(self); },
     [=](connection_evicted) { evict(self); },
     [=](connection_displaced) { displace(self); },
     [=](permit_returned) {

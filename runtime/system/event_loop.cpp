@@ -1,5 +1,6 @@
 #include "runtime/system/event_loop.hpp"
 
+#include <algorithm>
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <cerrno>
 #include <chrono>
@@ -19,6 +20,8 @@ namespace {
 
 /// Steps from actor to actor, after which the sockets have their turn.
 constexpr int rounds_per_turn_max = 16;
+/// A turn may be long only because its thread had no core.
+constexpr std::chrono::nanoseconds deferred_time_per_turn_max = std::chrono::milliseconds{20};
 
 thread_local event_loop* loop_of_thread = nullptr;
 /// Set while the thread handles socket events. It looks for jobs afterwards, and needs no wake-up.
@@ -107,6 +110,7 @@ void event_loop::serve() {
   for (;;) {
     for (int round = 0; round < rounds_per_turn_max && has_jobs(); ++round)
       if (!run_round()) return;
+    if (!run_deferred()) return;
     handle_internal_events();
     // Only our own handlers are left when the supervisor has closed CAF's pipe.
     if (num_socket_handlers() == (timers_ ? 2 : 1)) break;
@@ -131,6 +135,23 @@ bool event_loop::run_round() {
   for (; count > 0; --count)
     if (!run_next()) return false;
   handle_internal_events();
+  return true;
+}
+
+/// False: this thread has lost the loop.
+bool event_loop::run_deferred() {
+  if (deferred_.empty()) return true;
+  auto now = std::chrono::steady_clock::now();
+  const auto other_work = now - std::exchange(deferred_since_, std::nullopt).value_or(now);
+  const auto end = now + std::min(other_work / 4, deferred_time_per_turn_max);
+  do {
+    const auto action = std::move(deferred_.front());
+    deferred_.pop_front();
+    action();
+    if (!run_round()) return false;
+    now = std::chrono::steady_clock::now();
+  } while (!deferred_.empty() && now < end);
+  if (!deferred_.empty()) deferred_since_ = now;
   return true;
 }
 
@@ -189,7 +210,7 @@ void event_loop::poll_sockets() {
     if (has_arrived) return;
   }
   std::unique_lock lock{mutex_};
-  const bool may_sleep = is_sleeping_ = ready_.empty();
+  const bool may_sleep = is_sleeping_ = ready_.empty() && deferred_.empty();
   lock.unlock();
   loop_being_polled = this;
   poll_once(may_sleep);

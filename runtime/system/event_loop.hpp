@@ -6,10 +6,12 @@
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/io/network/event_handler.hpp>
 #include <caf/resumable.hpp>
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -56,6 +58,11 @@ public:
   void run() override;
   /// Any thread may call it.
   void exec_later(caf::resumable* actor) override;
+
+  /// For expensive work that must not delay the rest. Each turn runs the oldest such action and the
+  /// actors that it wakes, and further ones for up to a fifth of the turn's time. Only the thread
+  /// that has the loop may call it, so no disk job.
+  void defer(std::function<void()> action) { deferred_.push_back(std::move(action)); }
 
   /// For actors that use the store. They may run beside the loop's other actors, so they share
   /// nothing with them but messages and thread-safe objects.
@@ -116,6 +123,7 @@ private:
   bool await_vacancy();
   void serve();
   bool run_round();
+  bool run_deferred();
   bool run_next();
   void run_job(job next);
   bool has_jobs();
@@ -129,6 +137,8 @@ private:
   std::optional<timer_event> timers_;
   std::atomic<bool> expects_response_{false};
   busy_poll busy_poll_;
+  std::deque<std::function<void()>> deferred_;
+  std::optional<std::chrono::steady_clock::time_point> deferred_since_; // the last turn left some
   std::shared_ptr<link_backlog> backlog_ = std::make_shared<link_backlog>();
 
   std::mutex mutex_; // guards what follows

@@ -1,13 +1,16 @@
 // How a port spreads its connections over event loops, and how they share one.
 
+#include <algorithm>
 #include <array>
 #include <caf/event_based_actor.hpp>
+#include <caf/io/middleman.hpp>
 #include <doctest/doctest.h>
 #include <functional>
 #include <future>
 #include <latch>
 #include <map>
 #include <mutex>
+#include <poll.h>
 #include <string>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -71,6 +74,18 @@ public:
     port_.take(ends[1]);
   }
 
+  void block_main_loop(const std::shared_future<void>& until) {
+    system_->middleman().backend().post([until] { until.wait(); });
+  }
+
+  /// The connections that the port has written to or closed. It does not wait for the last.
+  std::ptrdiff_t count_answered(int limit_ms) const {
+    return std::ranges::count_if(clients_, [=](int socket) {
+      pollfd one{socket, POLLIN, 0};
+      return ::poll(&one, 1, socket == clients_.back() ? 0 : limit_ms) == 1;
+    });
+  }
+
 private:
   owned_actor_system system_;
   visit here_;
@@ -115,6 +130,24 @@ TEST_CASE("client_port: a flooding connection gets a bounded turn, and loses not
   stage.connect(flood);
   CHECK(first_turn_bytes.get() <= std::size_t{64 + 16} * 1024);
   complete.wait();
+}
+
+TEST_CASE("client_port: a request overtakes the TLS handshakes that arrived before it") {
+  constexpr int handshakes = 20;
+  const std::vector<char> invalid_hello{0x16, 3, 1, 0, 4, 99, 0, 0, 0};
+  std::promise<std::ptrdiff_t> answered;
+  auto answered_before = answered.get_future();
+  std::function<void()> on_request;
+  port_stage stage{1, [&](std::size_t) { on_request(); }};
+  on_request = [&] { answered.set_value(stage.count_answered(0)); };
+  std::promise<void> all_wait;
+  stage.block_main_loop(all_wait.get_future().share());
+  for (int i = 0; i < handshakes; ++i)
+    stage.connect(invalid_hello);
+  stage.connect(requests(1));
+  all_wait.set_value();
+  CHECK(answered_before.get() == 0);
+  CHECK(stage.count_answered(30'000) == handshakes);
 }
 
 } // namespace cafmq::test::client_loops_test

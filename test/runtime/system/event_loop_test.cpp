@@ -124,4 +124,34 @@ TEST_CASE_FIXTURE(stage, "event_loop: other threads never wait for a busy loop")
   CHECK(done == jobs);
 }
 
+TEST_CASE_FIXTURE(stage, "event_loop: deferred work runs in order, after other jobs") {
+  std::vector<int> order;
+  std::latch finished{1};
+  loop.post([&] {
+    loop.defer([&] {
+      order.push_back(2);
+      loop.post([&] { order.push_back(3); });
+    });
+    loop.defer([&] { order.push_back(4); });
+    loop.defer([&] { finished.count_down(); });
+    loop.post([&] { order.push_back(1); });
+  });
+  finished.wait();
+  REQUIRE(responds());
+  CHECK(order == std::vector{1, 2, 3, 4});
+}
+
+TEST_CASE_FIXTURE(stage, "event_loop: a busy actor does not starve deferred work") {
+  busy_actor busy{loop, 100};
+  std::size_t turns_before = 0;
+  loop.post([&] {
+    loop.defer([&] { turns_before = busy.loops.size(); });
+    loop.exec_later(&busy);
+  });
+  busy.finished.wait();
+  REQUIRE(responds());
+  CHECK(turns_before > 0);
+  CHECK(turns_before <= 16);
+}
+
 } // namespace cafmq::test::event_loop_test
