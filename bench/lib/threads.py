@@ -6,7 +6,7 @@ import pathlib
 
 from lib.processes import TICKS_PER_SECOND
 
-LOOP_THREADS = ("caf.multiplexer", "cafmq.io.")
+LOOP_THREADS = ("caf.multiplexer", "cafmq.io.", "cafmq.link.")
 
 
 def thread_seconds(pid: int) -> dict[str, float]:

@@ -71,10 +71,6 @@ std::vector<caf::actor> cold_workers(caf::actor_system& system, const broker_por
   return result;
 }
 
-caf::execution_unit* replication_home(const broker_ports& ports) {
-  return ports.readers.empty() ? ports.disk_home : ports.readers.back().reader;
-}
-
 auto queue_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
                  const broker_parts& of, caf::execution_unit* home,
                  const std::shared_ptr<const pull_readers>& readers, const read_budget& responses) {
@@ -372,7 +368,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
       pull_reader_parts{resident_reads(view, ports.reads.responses), cold_reader_, counters});
   log_source_ = spawn_log_source(system, config,
                                  {view, commit_log_, cold_reader_, metadata_store_,
-                                  loaded.identity.members, replication_home(ports), live});
+                                  loaded.identity.members, ports.replication_home, live});
   if (clocks_)
     clock_check_ = spawn_clock_check(system, {clocks_,
                                               machine_clock_,

@@ -65,6 +65,8 @@ struct broker_ports {
   read_budgets reads{};
   std::shared_ptr<object_store> tier{}; ///< null: tieredStoreFilePath is empty
   connector_handle site_connector{};    ///< to the other site; null: `connector` reaches it
+  /// Of the actor that reads the log for replicas; null: the workers.
+  caf::execution_unit* replication_home = nullptr;
 };
 
 /// The actors of a broker, wired. A node, an embedded node and a simulated cluster all build their

@@ -195,6 +195,11 @@ std::vector<reader_place> reader_places(caf::actor_system& system) {
   return result;
 }
 
+caf::execution_unit* replication_home_in(caf::actor_system& system) {
+  const auto loops = link_loops(system);
+  return disk_home_of(loops.empty() ? system.middleman().backend() : *loops.back());
+}
+
 read_budgets read_budgets_of(const gateway::memory_budget& clients, caf::actor_system& system) {
   const auto links = backlog_of(system.middleman().backend());
   links->set_limit(clients.bytes_max() / 2);
@@ -299,7 +304,8 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
      .readers = reader_places(system),
      .reads = inside.reads,
      .tier = inside.tier,
-     .site_connector = inside.other_site});
+     .site_connector = inside.other_site,
+     .replication_home = replication_home_in(system)});
   auto problem = made ? caf::error{} : made.error();
   if (made) {
     inside.broker = std::move(*made);

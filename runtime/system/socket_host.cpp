@@ -22,7 +22,9 @@ public:
       : middleman(actors) {
     loops_.emplace_back(actors, watch_, "caf.multiplexer", polling);
     for (std::uint32_t i = 1; io_threads > 1 && i <= io_threads; ++i)
-      loops_.emplace_back(actors, watch_, "cafmq.io." + std::to_string(i));
+      for_clients.push_back(&loops_.emplace_back(actors, watch_, "cafmq.io." + std::to_string(i)));
+    for (std::uint32_t i = 1; i <= io_threads / 2; ++i)
+      for_links.push_back(&loops_.emplace_back(actors, watch_, "cafmq.link." + std::to_string(i)));
   }
 
   /// An actor that is released may still send to another loop.
@@ -33,17 +35,11 @@ public:
 
   caf::io::network::multiplexer& backend() override { return loops_.front(); }
 
-  std::vector<caf::io::network::multiplexer*> other_loops() {
-    std::vector<caf::io::network::multiplexer*> result;
-    for (std::size_t i = 1; i < loops_.size(); ++i)
-      result.push_back(&loops_[i]);
-    return result;
-  }
-
   void start() override {
     loops_.front().drive(dynamic_cast<loop_clock&>(system().clock()));
     watch_.start([this] { return std::ranges::count_if(loops_, &event_loop::relieve_stall) > 0; });
-    for (auto* loop : other_loops()) {
+    for (std::size_t i = 1; i < loops_.size(); ++i) {
+      auto* loop = &loops_[i];
       supervisors_.push_back(loop->make_supervisor());
       threads_.emplace_back(
         [loop] { run_as_system_thread(loop->system(), [loop] { loop->run(); }); });
@@ -58,6 +54,8 @@ public:
       thread.join();
     watch_.stop();
   }
+
+  std::vector<caf::io::network::multiplexer*> for_clients, for_links;
 
 private:
   stall_watch watch_;
@@ -85,7 +83,13 @@ void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads
 std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system) {
   auto* host = dynamic_cast<socket_host*>(&system.middleman());
   if (host == nullptr) return {};
-  return host->other_loops();
+  return host->for_clients;
+}
+
+std::vector<caf::io::network::multiplexer*> link_loops(caf::actor_system& system) {
+  auto* host = dynamic_cast<socket_host*>(&system.middleman());
+  if (host == nullptr) return {};
+  return host->for_links;
 }
 
 caf::execution_unit* home_at_sockets(caf::actor_system& system) {

@@ -12,8 +12,8 @@
 #include "runtime/system/link_backlog.hpp"
 
 // The event loops of a node. The main loop has the ports, the native protocol and the broker. With
-// several I/O threads, the connections of RocketMQ clients and the sockets of native links are on
-// other loops. A system that is not a node's has CAF's loop as its only one.
+// several I/O threads, the connections of RocketMQ clients are on client loops, and the sockets of
+// native links on link loops. A system that is not a node's has CAF's loop as its only one.
 
 namespace cafmq {
 
@@ -28,8 +28,12 @@ std::uint32_t io_threads_for(std::uint32_t configured, unsigned cores);
 void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads,
                       busy_poll polling);
 
-/// The loops beside the main loop; none with one I/O thread.
+/// The loops of connections and their sessions; none with one I/O thread.
 std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system);
+
+/// The loops of native links and replication, half as many. They run no session and no handshake,
+/// so leases and replicas never wait behind those.
+std::vector<caf::io::network::multiplexer*> link_loops(caf::actor_system& system);
 
 /// Where actors of `system` run that pass on what comes from sockets: the loop of the calling
 /// thread, else the main loop.

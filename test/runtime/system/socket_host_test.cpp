@@ -22,6 +22,7 @@ TEST_CASE("socket_host: each core gets an I/O thread, but a small machine has on
 TEST_CASE("socket_host: one I/O thread is the main loop") {
   auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
   CHECK(client_loops(*system).empty());
+  CHECK(link_loops(*system).empty());
   CHECK(home_at_sockets(*system) == &system->middleman().backend());
 }
 
@@ -29,6 +30,8 @@ TEST_CASE("socket_host: each loop has its own thread, and is the home of what st
   auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 3});
   auto loops = client_loops(*system);
   CHECK(loops.size() == 3);
+  REQUIRE(link_loops(*system).size() == 1);
+  loops.push_back(link_loops(*system).front());
   loops.push_back(&system->middleman().backend());
   std::set<std::thread::id> threads;
   for (auto* loop : loops) {
@@ -40,7 +43,7 @@ TEST_CASE("socket_host: each loop has its own thread, and is the home of what st
     loop->post(std::move(task));
     CHECK(home.get() == loop);
   }
-  CHECK(threads.size() == 4);
+  CHECK(threads.size() == 5);
 }
 
 TEST_CASE("socket_host: a system that an application has made has its sockets' own loop") {
