@@ -12,11 +12,11 @@ namespace cafmq {
 
 /// What all hosted actors have in common.
 struct hosted {
-  const caf::execution_unit* host_unit = nullptr;
+  caf::execution_unit* host_unit = nullptr;
 };
 
 /// Null: `actor` runs on the workers, on its own thread, or in another node.
-inline const caf::execution_unit* home_of(const caf::abstract_actor& actor) {
+inline caf::execution_unit* home_of(const caf::abstract_actor& actor) {
   const auto* found = dynamic_cast<const hosted*>(&actor);
   return found == nullptr ? nullptr : found->host_unit;
 }

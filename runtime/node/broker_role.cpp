@@ -15,6 +15,7 @@
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/security/keeper_requests.hpp"
+#include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/settings.hpp"
@@ -127,6 +128,12 @@ caf::expected<gateway::access_keeper> start_access_keeper(caf::actor_system& sys
   return keeper;
 }
 
+/// A connection makes its session on its own loop. That of a tunnel is made by the tunnel host.
+caf::execution_unit* session_home_for(const gateway::client_connection& client) {
+  auto* tunnel_home = home_of(*caf::actor_cast<caf::abstract_actor*>(client));
+  return tunnel_home != nullptr ? tunnel_home : home_at_sockets(client.home_system());
+}
+
 /// Makes the sessions of RocketMQ's clients.
 gateway::session_maker sessions_of(caf::actor_system& system, const broker_handle& broker,
                                    const broker_config& config, std::uint16_t port,
@@ -172,7 +179,7 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
          .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++*sessions, 0},
          .clients = clients,
          .access = access,
-         .home = home_at_sockets(system),
+         .home = session_home_for(client),
          .controllers = controllers,
          .forwarding = forwarding,
          .place = place,
@@ -332,6 +339,7 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
     sessions_of(system, broker, config, inside.port, inside.access,
                 {connector, {}, inside.broker.config()}, forwarding, inside.reads.responses,
                 terms.tls->client_memory(), inside.broker.log_reader(), clients);
+  const auto loops = client_loops(system);
   gateway::spawn_tunnel_host(system, {broker,
                                       {config.broker_name},
                                       inside.address,
@@ -341,7 +349,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       forwarding,
                                       home_at_sockets(system),
                                       terms.tls->client_memory(),
-                                      clients});
+                                      clients,
+                                      {loops.begin(), loops.end()}});
   const auto follower_sessions = [&system, source = caf::actor_cast<learner_source_handle>(broker)](
                                    const gateway::client_connection& client,
                                    const gateway::client_place&) {

@@ -106,6 +106,7 @@ struct host_state {
   role_changed now;
   forwarding_state::time_point handed_over = forwarding_state::time_point::min();
   std::map<caf::actor_id, tunnel_handle> tunnels;
+  std::size_t tunnels_placed = 0;
   std::map<caf::actor_id, route_listener_handle> forwarders;
 
   /// All forwarders share one link to the master.
@@ -132,6 +133,11 @@ client_place place_in(const open_tunnel& request) {
                                  : client_transport::clear_text};
 }
 
+caf::execution_unit* next_tunnel_home(host_state& host) {
+  const auto& homes = host.parts.tunnel_homes;
+  return homes.empty() ? host.parts.home : homes[host.tunnels_placed++ % homes.size()];
+}
+
 caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& request) {
   auto& host = self->state;
   const auto& name = host.parts.name.value;
@@ -145,7 +151,7 @@ caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& r
   auto place = place_in(request);
   if (auto terms = terms_of(name, host.parts.client_settings, place.transport); terms.refusal)
     return std::move(terms.refusal);
-  const auto made = spawn_in(host.parts.home, self->system(), tunnel_actor, peer);
+  const auto made = spawn_in(next_tunnel_home(host), self->system(), tunnel_actor, peer);
   place.memory = std::make_shared<memory_account>(host.parts.memory, [address = made.address()] {
     if (const auto evicted = caf::actor_cast<tunnel_inbox>(address))
       caf::anon_send(evicted, tunnel_evicted{});

@@ -23,6 +23,8 @@ struct tunnel_host_parts {
   caf::execution_unit* home = nullptr;
   std::shared_ptr<memory_budget> memory = std::make_shared<memory_budget>();
   std::shared_ptr<client_registry> clients = std::make_shared<client_registry>();
+  /// New tunnels go to these in turn; empty: to `home`.
+  std::vector<caf::execution_unit*> tunnel_homes{};
 };
 
 /// Gives each tunnel to this broker a session, and closes all tunnels when the broker stops serving

@@ -12,6 +12,7 @@
 #include "actors/broker/store/store_directory.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/pull_consumer.hpp"
+#include "runtime/net/port_reservation.hpp"
 #include "runtime/net/remoting_socket.hpp"
 #include "runtime/node/node.hpp"
 #include "support/child_process.hpp"
@@ -108,7 +109,13 @@ remote::call first_pull() {
 TEST_CASE("node: with several I/O threads, each TLS client gets its messages in order") {
   auto config = embedded_node_config();
   config.io_threads = 4;
+  const auto proxy = port_reservation::make("127.0.0.1", 0);
+  REQUIRE(proxy);
+  if (config.name_server) config.name_server->proxy_listen_port = proxy->port();
   node running{config};
+  auto address = running.name_server_address();
+  SUBCASE("directly") {}
+  SUBCASE("by proxy") { address = "127.0.0.1:" + std::to_string(proxy->port()); }
   texts bodies;
   bodies.reserve(100);
   for (int i = 0; i < 100; ++i)
@@ -116,9 +123,8 @@ TEST_CASE("node: with several I/O threads, each TLS client gets its messages in 
   std::vector<std::future<texts>> clients;
   clients.reserve(6);
   for (int i = 0; i < 6; ++i)
-    clients.push_back(std::async(std::launch::async, send_and_consume,
-                                 running.name_server_address(), "shop" + std::to_string(i),
-                                 bodies));
+    clients.push_back(std::async(std::launch::async, send_and_consume, address,
+                                 "shop" + std::to_string(i), bodies));
   for (auto& one : clients)
     CHECK(one.get() == bodies);
   CHECK(running.stop());
