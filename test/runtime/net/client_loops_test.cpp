@@ -80,7 +80,7 @@ public:
 
   /// The connections that the port has written to or closed. It does not wait for the last.
   std::ptrdiff_t count_answered(int limit_ms) const {
-    return std::ranges::count_if(clients_, [=](int socket) {
+    return std::ranges::count_if(clients_, [&](int socket) {
       pollfd one{socket, POLLIN, 0};
       return ::poll(&one, 1, socket == clients_.back() ? 0 : limit_ms) == 1;
     });
