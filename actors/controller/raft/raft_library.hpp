@@ -22,12 +22,13 @@ extern "C" {
 
 #include "actors/controller/raft/raft_codec.hpp"
 
-// Two versions are supported: 0.15 of Debian 12, which has no version macro, and 0.22 of Debian 13.
-#if defined(RAFT_VERSION_NUMBER) && RAFT_VERSION_NUMBER < 2201
-#error "CafMQ needs libraft 0.15, or 0.22.1 or newer"
-#endif
-
 namespace cafmq {
+
+// Version 0.15 has no version macro. 0.22.0 frees a refused batch twice, but only just before it
+// aborts; `raft_door` passes no such batch.
+#if defined(RAFT_VERSION_NUMBER) && RAFT_VERSION_NUMBER < 2200
+#error "CafMQ needs libraft 0.15, or 0.22.0 or newer"
+#endif
 
 #ifdef RAFT_VERSION_NUMBER
 // The names that the message types have in 0.15.
