@@ -55,11 +55,12 @@ public:
   caf::expected<void> sync() override { return caf::unit; }
   caf::expected<void> zero_from(std::int64_t at) override {
     // Whole pages are given back; only the first is cleared by hand.
-    constexpr std::int64_t page = 4096;
+    const std::int64_t page = ::sysconf(_SC_PAGESIZE);
     auto border = std::min((at + page - 1) / page * page, size_);
     std::memset(bytes_ + at, 0, static_cast<std::size_t>(border - at));
-    if (border < size_)
-      ::madvise(bytes_ + border, static_cast<std::size_t>(size_ - border), MADV_DONTNEED);
+    const auto rest = static_cast<std::size_t>(size_ - border);
+    if (rest > 0 && ::madvise(bytes_ + border, rest, MADV_DONTNEED) != 0)
+      std::memset(bytes_ + border, 0, rest);
     return caf::unit;
   }
   wall_time_ms modified_at() const override { return modified_.load(); }

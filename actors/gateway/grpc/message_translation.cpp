@@ -51,7 +51,7 @@ static_assert(std::ranges::is_sorted(reserved_names));
 bool is_reserved(std::string_view name) { return std::ranges::binary_search(reserved_names, name); }
 
 bool has_control(std::string_view text) {
-  return std::ranges::any_of(text, [](char c) { return (c >= 0 && c < ' ') || c == '\x7F'; });
+  return std::ranges::any_of(text, [](unsigned char c) { return c < ' ' || c == '\x7F'; });
 }
 
 bool is_plain(std::string_view text) {
