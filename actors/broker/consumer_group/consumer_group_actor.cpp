@@ -214,7 +214,8 @@ caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member
 caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   auto& machine = self->state.machine;
   const auto who = hear(self, wanted.client);
-  if (is_start_position(wanted.origin)
+  // A start looks carried if the client has asked for it on another connection, like the VIP one.
+  if ((is_start_position(wanted.origin) || is_carried_position(wanted.origin))
       && machine.membership().model() == message_model::broadcasting)
     return take_broadcast_start(self, who, wanted);
   const auto claimed = machine.claim(who, wanted, self->clock().now());
