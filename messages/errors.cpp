@@ -74,6 +74,11 @@ bool is_layout_error(const caf::error& x) {
   return code_of(x) == errc::service_not_available && sentence(x).starts_with(layout_mark);
 }
 
+caf::error outdated_server_error() {
+  return make_error(errc::not_supported,
+                    "the server's release does not support this operation; upgrade the server");
+}
+
 errc code_of(const caf::error& x) {
   if (!x) return errc::none;
   if (x.category() == error_category) return static_cast<errc>(x.code());

@@ -28,6 +28,9 @@ bool is_quota_error(const caf::error& x);
 caf::error make_layout_error(const std::string& context);
 bool is_layout_error(const caf::error& x);
 
+/// not_supported, for a request that the server's release does not have.
+caf::error outdated_server_error();
+
 /// Our code inside `x`; `none` for success, `request_timeout` and `system_error` for CAF's own
 /// errors.
 errc code_of(const caf::error& x);

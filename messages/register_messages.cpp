@@ -4,8 +4,12 @@
 #include <caf/binary_deserializer.hpp>
 #include <caf/sec.hpp>
 
+#include "messages/client_consuming.hpp"
+#include "messages/client_popping.hpp"
+#include "messages/client_producing.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/message_list.hpp"
+#include "messages/server_messages.hpp"
 
 namespace cafmq {
 

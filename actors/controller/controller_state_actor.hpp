@@ -20,10 +20,7 @@
 
 namespace cafmq::controlling {
 
-using controller_inbox = extended_handle<
-  controller_handle, void(controller_tick), reign(force_master), controller_set(get_controller_set),
-  controller_set(change_controllers), reign(forget_reign), election_description(describe_election),
-  replica_directive(report_replica), reign(change_replica_set), replica_listing(list_replicas)>;
+using controller_inbox = extended_handle<whole_controller_handle, void(controller_tick)>;
 using time_point = caf::actor_clock::time_point;
 
 struct controller_state {

@@ -70,12 +70,10 @@ void broker_port::ask_keeper(const principal& who, access_request message,
   forward(std::move(message)).then(done, failed);
 }
 
-void broker_port::list_store_findings(const principal& who, const on_reply<store_findings>& done,
-                                      const on_error& failed) const {
-  if (auto refused = authorize(who, get_broker_status{})) return failed(refused);
-  make_request(session_, caf::actor_cast<replica_probe_handle>(broker_), caf::infinite,
-               get_store_findings{})
-    .then(done, failed);
+pending_response<message_recalled> broker_port::forward(recall_message message) const {
+  if (has(capability::topic_recall))
+    return forward(recall_in_topic{message.unique_key, message.topic, message.due});
+  return make_request(session_, broker_, caf::infinite, std::move(message));
 }
 
 void broker_port::announce(const principal& who, const client_id& client,

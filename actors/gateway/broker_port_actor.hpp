@@ -37,9 +37,8 @@ template <class Request>
 inline constexpr bool is_inspection =
   std::is_same_v<Request, describe_group> || std::is_same_v<Request, get_topic_stats>;
 
-/// A broker and a controller, with what they do besides their published interfaces.
-using whole_broker = broker_handle::extend_with<operations_handle, lag_report_handle>;
-using whole_controller = controller_handle::extend_with<controller_set_handle, quorum_handle>;
+/// All that a port asks of a broker that may be in another process.
+using port_target_handle = whole_broker_handle::extend_with<lite_handle>;
 
 /// How a broker reaches its controllers.
 struct controller_access {
@@ -102,34 +101,12 @@ public:
     else if constexpr (std::is_same_v<Request, access_request>)
       ask_keeper(who, std::move(message), std::move(done), std::move(failed));
     else if constexpr (administrative_change<Request>)
-      change(who, caf::actor_cast<whole_broker>(broker_), message, std::move(done),
+      change(who, caf::actor_cast<whole_broker_handle>(broker_), message, std::move(done),
              std::move(failed));
     else if constexpr (std::is_same_v<Request, pull_messages>)
       pull({who, std::move(message), std::move(done), std::move(failed)});
     else if constexpr (std::is_base_of_v<pop_messages, Request>)
       pop(who, std::move(message), std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, sync_lite_topics>)
-      make_request(session_, caf::actor_cast<lite_handle>(broker_), caf::infinite,
-                   std::move(message))
-        .then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, reclaim_popped>)
-      make_request(session_, caf::actor_cast<reclaim_handle>(broker_), caf::infinite,
-                   std::move(message))
-        .then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, get_drain_status>)
-      make_request(session_, caf::actor_cast<operations_handle>(broker_), caf::infinite, message)
-        .then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, list_scheduled>)
-      make_request(session_, caf::actor_cast<scheduled_handle>(broker_), caf::infinite, message)
-        .then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, get_group_config>)
-      ask_host(std::move(message)).then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, get_lag>)
-      make_request(session_, caf::actor_cast<lag_report_handle>(broker_), caf::infinite, message)
-        .then(std::move(done), std::move(failed));
-    else if constexpr (std::is_same_v<Request, describe_lanes>)
-      make_request(session_, caf::actor_cast<group_flow_handle>(broker_), caf::infinite, message)
-        .then(std::move(done), std::move(failed));
     else
       forward(std::move(message)).then(std::move(done), std::move(failed));
   }
@@ -140,9 +117,9 @@ public:
                       const OnReply& done, const OnError& failed) const {
     if (auto refused = authorize(who, message)) return failed(refused);
     const auto ask = [=, this](const controller_link& link) {
-      const auto controller = caf::actor_cast<whole_controller>(link.handle);
-      if (std::is_same_v<Request, list_replicas> && !link.capabilities.has(capability::quorums))
-        return failed(make_error(errc::not_supported, "this controller lists no replicas"));
+      const auto controller = caf::actor_cast<whole_controller_handle>(link.handle);
+      if (!link.capabilities.has(request_traits<Request>::required))
+        return failed(outdated_server_error());
       if constexpr (administrative_change<Request>)
         change(who, controller, message, done, failed);
       else
@@ -159,11 +136,6 @@ public:
                      std::move(message));
     return {};
   }
-
-  /// Of the broker in this process. They need the permission for its status, whose problems they
-  /// are.
-  void list_store_findings(const principal& who, const on_reply<store_findings>& done,
-                           const on_error& failed) const;
 
   /// Tells the broker what a client says of itself. Any user may, and no response comes.
   void announce(const principal& who, const client_id& client,
@@ -284,16 +256,14 @@ private:
   }
 
   template <class Request>
-  pending_response<reply_to<broker_handle, Request>> forward(Request message) const {
-    if constexpr (std::is_same_v<Request, recall_message>)
-      if (has(capability::topic_recall))
-        return make_request(session_, caf::actor_cast<topic_recall_handle>(broker_), caf::infinite,
-                            recall_in_topic{message.unique_key, message.topic, message.due});
+  pending_response<reply_to<port_target_handle, Request>> forward(Request message) const {
     if constexpr (std::is_same_v<Request, send_batch>)
       return request_send(session_, broker_, capabilities_, std::move(message));
     else
-      return make_request(session_, broker_, caf::infinite, std::move(message));
+      return make_request(session_, caf::actor_cast<port_target_handle>(broker_), caf::infinite,
+                          std::move(message));
   }
+  pending_response<message_recalled> forward(recall_message message) const;
 
   template <class Request>
   pending_response<reply_to<gateway_host_handle, Request>> ask_host(Request message) const {

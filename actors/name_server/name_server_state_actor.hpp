@@ -43,13 +43,11 @@ CAFMQ_LOCAL_MESSAGE(cafmq::name_server::round_due)
 namespace cafmq::name_server {
 
 using inbox =
-  extended_handle<name_server_handle, void(expire_silent), void(end_startup), void(round_due),
+  extended_handle<whole_name_server_handle, void(expire_silent), void(end_startup), void(round_due),
                   await_registrations(await_registrations), writers_admitted(admit_writers),
-                  broker_registered(register_replica), broker_registered(register_in_zone),
                   responsible_brokers(find_responsible_brokers),
                   responsible_brokers(find_registered_broker)>::
-    extend_with<name_server_local_handle, reachability_handle, site_registry_handle,
-                readiness_source_handle, address_registry_handle>;
+    extend_with<name_server_local_handle, readiness_source_handle>;
 
 struct readiness_state {
   struct peer_link {

@@ -6,6 +6,8 @@
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/lag.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq {
 

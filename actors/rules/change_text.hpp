@@ -4,9 +4,8 @@
 
 #include "messages/admin.hpp"
 #include "messages/controlling.hpp"
-#include "messages/lag.hpp"
 #include "messages/name_server.hpp"
-#include "messages/operations.hpp"
+#include "messages/request_table.hpp"
 
 namespace cafmq {
 

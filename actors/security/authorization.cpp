@@ -1,12 +1,14 @@
 #include "actors/security/authorization.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 
 #include "actors/security/message_access.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
+#include "messages/server_messages.hpp"
 
 namespace cafmq::gateway {
 
@@ -22,13 +24,6 @@ access_need cluster_need(std::uint8_t any_of) { return {std::string{own_cluster}
 
 access_need group_need(const group_name& group, std::uint8_t any_of) {
   return {"Group:" + group.value, any_of};
-}
-
-/// A lane takes its messages from its parent.
-access_needs needs_to_configure(const group_name& group, const std::string* parent) {
-  access_needs result{group_need(group, may_create | may_update)};
-  if (parent != nullptr) result.push_back(group_need({*parent}, may_update));
-  return result;
 }
 
 /// A retry topic belongs to its group, whose consumers both send and read there.
@@ -57,6 +52,56 @@ access_needs consumer_needs(const group_name& group, const std::vector<Part>& pa
   return result;
 }
 
+// For the permissions in the table of requests.
+
+access_needs nothing() { return {}; }
+access_needs on_cluster(std::uint8_t any_of) { return {cluster_need(any_of)}; }
+access_needs on_topic(const topic_name& topic, std::uint8_t any_of) {
+  return {topic_need(topic, any_of)};
+}
+access_needs on_group(const group_name& group, std::uint8_t any_of) {
+  return {group_need(group, any_of)};
+}
+
+access_needs both(access_needs first, const access_needs& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
+
+/// An empty name stands for all groups.
+access_needs to_show(const group_name& group) {
+  return group.value.empty() ? on_cluster(may_get) : on_group(group, reads);
+}
+
+/// A lane takes its messages from its parent.
+template <class Attributes>
+access_needs to_configure(const group_name& group, const Attributes& attributes) {
+  auto result = on_group(group, may_create | may_update);
+  if (const auto found = attributes.find(lane_parent_attribute); found != attributes.end())
+    if (const std::optional<std::string>& parent = found->second)
+      result.push_back(group_need({*parent}, may_update));
+  return result;
+}
+
+access_needs to_reset(const group_name& group, const std::vector<queue_position>& positions) {
+  auto result = on_group(group, may_update);
+  for (const auto& one : positions)
+    result.push_back(topic_need(one.queue.topic, reads));
+  return result;
+}
+
+/// Retries and dead letters come from any topic.
+access_needs to_list(const topic_name& topic) {
+  return both(needs_of(read_message{topic}), mixes_topics(topic) ? on_topic({}, reads) : nothing());
+}
+
+/// Whether a row's permission is the one that is checked. A name server can only ask a broker for
+/// Update on the cluster.
+constexpr bool is_enforced(request_receiver to, request_senders from, std::string_view permission) {
+  if (from != request_senders::users) return permission == "nothing()";
+  return to != request_receiver::name_server || permission == "on_cluster(may_update)";
+}
+
 /// Every user may write traces, and reply to a request.
 bool is_open_to_all(const access_need& need, std::string_view cluster) {
   constexpr std::string_view kind = "Topic:";
@@ -68,16 +113,18 @@ bool is_open_to_all(const access_need& need, std::string_view cluster) {
 
 } // namespace
 
+#define CAFMQ_NEEDS(name, reply, to, needed, how, from, permission)                                \
+  static_assert(is_enforced(request_receiver::to, request_senders::from, #permission));            \
+  CAFMQ_IF_SENT_BY_##from(                                                                         \
+    access_needs needs_of([[maybe_unused]] const name& x) { return permission; })
+CAFMQ_REQUESTS(CAFMQ_NEEDS)
+#undef CAFMQ_NEEDS
+
 access_needs needs_of(const send_batch& x) { return {topic_need(x.topic, may_publish)}; }
-access_needs needs_of(const recall_message& x) { return {topic_need(x.topic, may_publish)}; }
 access_needs needs_of(const decide_transaction& x) { return {topic_need(x.topic, may_publish)}; }
-access_needs needs_of(const end_transactions&) { return {}; }
 access_needs needs_of(const join_producer_group&) { return {}; }
 access_needs needs_of(const leave_producer_group&) { return {}; }
 access_needs needs_of(const pull_messages& x) {
-  return consumer_needs(x.group, x.topic, may_subscribe);
-}
-access_needs needs_of(const pop_messages& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
 access_needs needs_of(const reclaim_popped& x) {
@@ -88,12 +135,6 @@ access_needs needs_of(const sync_lite_topics& x) {
 }
 access_needs needs_of(const query_assignment& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
-}
-access_needs needs_of(const join_consumer_group& x) {
-  return consumer_needs(x.group, x.subscriptions, may_subscribe);
-}
-access_needs needs_of(const settle_popped& x) {
-  return consumer_needs(x.group, x.receipts, may_subscribe);
 }
 access_needs needs_of(const lock_queues& x) {
   return consumer_needs(x.group, x.queues, may_subscribe);
@@ -108,78 +149,17 @@ access_needs needs_of(const fetch_offsets& x) { return consumer_needs(x.group, x
 access_needs needs_of(const commit_offsets& x) {
   return consumer_needs(x.group, x.positions, may_subscribe | may_update);
 }
-access_needs needs_of(const return_messages& x) { return {group_need(x.group, may_subscribe)}; }
-access_needs needs_of(const leave_consumer_group& x) {
-  return {group_need(x.group, may_subscribe)};
-}
-access_needs needs_of(const view_message&) { return {}; }
 access_needs needs_of(const read_message& x) {
   auto need = topic_need(x.topic, reads);
   need.needs_whole_name = is_internal_topic(x.topic);
   return {std::move(need)};
 }
-access_needs needs_of(const query_messages& x) {
-  return x.topic.value.empty() ? access_needs{} : access_needs{topic_need(x.topic, reads)};
-}
-/// Retries and dead letters come from any topic.
-access_needs needs_of(const list_scheduled& x) {
-  auto result = needs_of(read_message{x.topic});
-  if (mixes_topics(x.topic)) result.push_back(topic_need({}, reads));
-  return result;
-}
 access_needs needs_of(const get_queue_bounds& x) { return {topic_need(x.topic, uses)}; }
 access_needs needs_of(const search_offset& x) { return {topic_need(x.topic, uses)}; }
-access_needs needs_of(const get_topic_stats& x) { return {topic_need(x.topic, uses)}; }
-access_needs needs_of(const get_topic_configs& x) {
-  return {x.topic.value.empty() ? cluster_need(may_get) : topic_need(x.topic, uses)};
-}
-access_needs needs_of(const describe_group& x) { return {group_need(x.group, reads)}; }
-access_needs needs_of(const describe_lanes& x) {
-  return x.group.value.empty() ? needs_of(list_groups{}) : needs_of(describe_group{x.group});
-}
-access_needs needs_of(const get_lag& x) { return needs_of(describe_lanes{x.group}); }
-access_needs needs_of(const remove_group_topic& x) {
-  return {group_need(x.group, may_update), topic_need(x.topic, reads)};
-}
-access_needs needs_of(const get_group_config& x) { return needs_of(describe_group{x.group}); }
-access_needs needs_of(const list_groups&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_broker_status&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_traffic&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_settings&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const list_transactions&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_controller_status&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const list_replicas&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_controller_set&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const get_drain_status&) { return {cluster_need(may_get)}; }
 access_needs needs_of(const inspect_broker&) { return {cluster_need(may_get)}; }
-access_needs needs_of(const update_topic& x) {
-  return {topic_need(x.config.topic, may_create | may_update)};
-}
-access_needs needs_of(const delete_topic& x) { return {topic_need(x.topic, may_delete)}; }
-access_needs needs_of(const update_group& x) {
-  const auto parent = x.attributes.find(lane_parent_attribute);
-  return needs_to_configure(
-    x.group, parent != x.attributes.end() && parent->second ? &*parent->second : nullptr);
-}
-access_needs needs_of(const configure_group& x) {
-  const auto parent = x.attributes.find(lane_parent_attribute);
-  return needs_to_configure(x.group, parent != x.attributes.end() ? &parent->second : nullptr);
-}
-access_needs needs_of(const delete_group& x) { return {group_need(x.group, may_delete)}; }
 access_needs needs_of(const reset_group& x) {
   return {topic_need(x.topic, reads), group_need(x.group, may_update)};
 }
-access_needs needs_of(const reset_offsets& x) {
-  access_needs result{group_need(x.group, may_update)};
-  for (const auto& one : x.positions)
-    result.push_back(topic_need(one.queue.topic, reads));
-  return result;
-}
-access_needs needs_of(const promote_member&) { return {cluster_need(may_update)}; }
-access_needs needs_of(const change_controllers&) { return {cluster_need(may_update)}; }
-access_needs needs_of(const forget_reign&) { return {cluster_need(may_update)}; }
-access_needs needs_of(const change_settings&) { return {cluster_need(may_update)}; }
-access_needs needs_of(const access_request&) { return {cluster_need(may_update)}; }
 access_needs needs_of(const administer_broker&) { return {cluster_need(may_update)}; }
 
 caf::error check_needs(const principal& who, std::string_view cluster, access_needs needs) {

@@ -8,16 +8,12 @@
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
 #include "messages/controlling.hpp"
-#include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
-#include "messages/lag.hpp"
 #include "messages/lite.hpp"
-#include "messages/operations.hpp"
 #include "messages/popping.hpp"
 #include "messages/producing.hpp"
-#include "messages/replica_state.hpp"
-#include "messages/scheduled.hpp"
+#include "messages/request_table.hpp"
 #include "messages/transactions.hpp"
 
 // Authorization sees the decoded operation, never a protocol's request: what is checked is what
@@ -57,73 +53,41 @@ struct administer_broker {};
 /// An operation needs all of these. Empty: any authenticated user may.
 using access_needs = std::vector<access_need>;
 
+// The requests that the table lets users send. `pop_messages` also stands for `pop_lite`.
+#define CAFMQ_IF_SENT_BY_users(...) __VA_ARGS__
+#define CAFMQ_IF_SENT_BY_anyone(...)
+#define CAFMQ_IF_SENT_BY_nodes(...)
+#define CAFMQ_NEEDS(name, reply, to, needed, how, from, permission)                                \
+  CAFMQ_IF_SENT_BY_##from(access_needs needs_of(const name&);)
+CAFMQ_REQUESTS(CAFMQ_NEEDS)
+#undef CAFMQ_NEEDS
+
 // Producing.
 access_needs needs_of(const send_batch&);
-access_needs needs_of(const recall_message&);
 access_needs needs_of(const decide_transaction&);
-/// The broker asks for `decide_transaction` when it has read the half message.
-access_needs needs_of(const end_transactions&);
 /// Producer groups are not resources in RocketMQ.
 access_needs needs_of(const join_producer_group&);
 access_needs needs_of(const leave_producer_group&);
 
 // Consuming.
 access_needs needs_of(const pull_messages&);
-access_needs needs_of(const pop_messages&); ///< also a `pop_lite`
 access_needs needs_of(const sync_lite_topics&);
 access_needs needs_of(const reclaim_popped&);
 access_needs needs_of(const query_assignment&);
-access_needs needs_of(const join_consumer_group&);
-access_needs needs_of(const settle_popped&);
 access_needs needs_of(const lock_queues&);
 access_needs needs_of(const unlock_queues&);
 access_needs needs_of(const release_queues&);
 access_needs needs_of(const fetch_offsets&);
 access_needs needs_of(const commit_offsets&);
-access_needs needs_of(const return_messages&);
-access_needs needs_of(const leave_consumer_group&);
 
 // Looking up.
-/// The message that it finds needs `read_message`.
-access_needs needs_of(const view_message&);
-/// Likewise, each message that it finds. So it may leave out the topic.
-access_needs needs_of(const query_messages&);
 access_needs needs_of(const read_message&);
-access_needs needs_of(const list_scheduled&);
 access_needs needs_of(const get_queue_bounds&);
 access_needs needs_of(const search_offset&);
-access_needs needs_of(const get_topic_stats&);
-access_needs needs_of(const get_topic_configs&);
-access_needs needs_of(const describe_group&);
-access_needs needs_of(const describe_lanes&);
-access_needs needs_of(const get_lag&);
-access_needs needs_of(const remove_group_topic&);
-access_needs needs_of(const get_group_config&);
-access_needs needs_of(const list_groups&);
-access_needs needs_of(const get_broker_status&);
-access_needs needs_of(const get_traffic&);
-access_needs needs_of(const get_settings&);
-access_needs needs_of(const list_transactions&);
-access_needs needs_of(const get_controller_status&);
-access_needs needs_of(const get_controller_set&);
-access_needs needs_of(const list_replicas&);
-access_needs needs_of(const get_drain_status&);
 access_needs needs_of(const inspect_broker&);
 
 // Administering.
-access_needs needs_of(const update_topic&);
-access_needs needs_of(const delete_topic&);
-access_needs needs_of(const update_group&);
-access_needs needs_of(const configure_group&);
-access_needs needs_of(const delete_group&);
 access_needs needs_of(const reset_group&);
-access_needs needs_of(const reset_offsets&);
-access_needs needs_of(const promote_member&);
-access_needs needs_of(const change_controllers&);
-access_needs needs_of(const forget_reign&);
-access_needs needs_of(const change_settings&);
-/// Also to look, which each user of plain_acl.yml could with Get. The keeper protects super users.
-access_needs needs_of(const access_request&);
 access_needs needs_of(const administer_broker&);
 
 /// Error: no_permission.

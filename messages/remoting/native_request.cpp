@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "messages/remoting/request_fields.hpp"
+#include "messages/request_rows.hpp"
 
 namespace cafmq::remoting {
 
@@ -83,6 +84,20 @@ caf::error decode_native(const detail::message_functions& with, std::string_view
   bounded_deserializer source{body, sequences_max};
   if (!with.load(source, message) && source.is_at_end()) return {};
   return make_error(errc::invalid_parameter, "the native message is malformed or too large");
+}
+
+caf::error nodes_only_error() {
+  return make_error(errc::not_supported,
+                    "this operation needs the native protocol (client.protocol=CAFMQ), with an "
+                    "operator's certificate or from a trusted address");
+}
+
+answer unserved_native(std::string_view type) {
+  const auto* row = find_request_row(type);
+  if (row == nullptr) return native_failure(outdated_server_error());
+  if (row->senders == request_senders::nodes) return native_failure(nodes_only_error());
+  return native_failure(make_error(
+    errc::not_supported, "this operation is for another kind of server; check the address"));
 }
 
 answer native_failure(const caf::error& why) {

@@ -54,6 +54,11 @@ caf::expected<Message> decode_native(std::string_view body,
   return result;
 }
 
+/// not_supported, for a request that only nodes and operators may send.
+caf::error nodes_only_error();
+/// not_supported, for a request of this type that a server does not serve.
+answer unserved_native(std::string_view type);
+
 answer native_failure(const caf::error& why);
 /// Also for the response of a server that does not know the request: not_supported.
 caf::error error_in_native(const command& response);

@@ -44,15 +44,13 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
     if (!known) continue;
     auto away = known->stopped_slaves;
     away.insert(away.end(), known->missing.begin(), known->missing.end());
-    if (link->capabilities.has(capability::site_reports))
-      if (const auto site = cluster.ask<site_listing>(
-            caf::actor_cast<site_registry_handle>(link->handle), get_site{})) {
-        for (const auto& one : site->replicas)
-          if (!is_running(one))
-            away.push_back({{}, one.broker, one.member, one.address, one.silent_ms});
-        for (const auto& one : site->others)
-          if (is_name_placeholder(one)) away.push_back({{}, one.broker, 0, {}, one.silent_ms});
-      }
+    if (const auto site = cluster.ask<site_listing>(*link, get_site{})) {
+      for (const auto& one : site->replicas)
+        if (!is_running(one))
+          away.push_back({{}, one.broker, one.member, one.address, one.silent_ms});
+      for (const auto& one : site->others)
+        if (is_name_placeholder(one)) away.push_back({{}, one.broker, 0, {}, one.silent_ms});
+    }
     for (const auto& broker : away) {
       if (broker.broker != name) continue;
       caf::anon_send(link->handle, unregister_broker{broker.cluster, broker.broker,

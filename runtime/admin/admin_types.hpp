@@ -310,7 +310,7 @@ struct controller_report {
 struct name_server_report {
   std::string address; ///< host:port
   result<cluster_info> cluster;
-  name_server_status status{}; ///< empty over the remoting protocol, and before release 1.3
+  name_server_status status{}; ///< empty before release 1.3, or 1.4 over the remoting protocol
   site_listing site{};         ///< likewise
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/duration_text.hpp"
+#include "messages/request_rows.hpp"
 
 namespace cafmq {
 
@@ -97,6 +98,11 @@ cluster_questions::response cluster_questions::call(const caf::actor& to,
   return calls.receive(calls.send(to, request));
 }
 
+capability cluster_questions::capability_for(const caf::message& request) {
+  const auto* row = find_request_row(request.content());
+  return row == nullptr ? capability::none : row->required;
+}
+
 cluster_questions::response cluster_questions::call_name_server(const caf::message& request) const {
   auto first = call(caf::actor_cast<caf::actor>(core_->routes()), request);
   const auto& addresses = core_->config().namesrv_addr;
@@ -121,10 +127,12 @@ cluster_questions::call_all(const std::vector<broker_info>& brokers,
   for (const auto& broker : brokers)
     ids.emplace_back(calls.send(core_->routes(), make_message(connect_broker{broker.address})));
   for (auto& id : ids)
-    if (auto link = reply_in<broker_link>(calls.receive(*id)))
-      id = calls.send(link->handle, request);
-    else
+    if (auto link = reply_in<broker_link>(calls.receive(*id)); !link)
       id = std::move(link.error());
+    else if (!may_send(*link, capability_for(request)))
+      id = outdated_server_error();
+    else
+      id = calls.send(link->handle, request);
   std::vector<response> answers;
   for (const auto& id : ids)
     answers.push_back(id ? calls.receive(*id) : response{id.error()});
@@ -138,6 +146,8 @@ cluster_questions::call_many(const broker_info& broker,
   if (requests.empty()) return {};
   const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
   if (!link) return std::vector<response>(requests.size(), link.error());
+  if (!may_send(*link, capability_for(requests.front())))
+    return std::vector<response>(requests.size(), outdated_server_error());
   open_calls calls{*core_};
   std::vector<caf::message_id> ids;
   std::vector<response> answers;

@@ -70,7 +70,7 @@ public:
   caf::expected<Reply> try_broker(const broker_info& broker, const Request& request) const {
     auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
     if (!link) return link.error();
-    return ask<Reply>(link->handle, request);
+    return ask<Reply>(*link, request);
   }
 
   /// One question to several brokers at once: those that do not answer cost their time together.
@@ -78,7 +78,7 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_all(const std::vector<broker_info>& brokers,
                                             const Request& request) const {
-    static_assert(responds_with<broker_handle, Request, Reply>);
+    static_assert(responds_with<whole_broker_handle, Request, Reply>);
     return replies_in<Reply>(call_all(brokers, make_message(request)));
   }
 
@@ -87,7 +87,7 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_many(const broker_info& broker,
                                              const std::vector<Request>& requests) const {
-    static_assert(responds_with<broker_handle, Request, Reply>);
+    static_assert(responds_with<whole_broker_handle, Request, Reply>);
     std::vector<caf::message> messages;
     for (const auto& one : requests)
       messages.push_back(make_message(one));
@@ -99,6 +99,28 @@ public:
   caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
     static_assert(responds_with<Handle, Request, Reply>);
     return reply_in<Reply>(call(caf::actor_cast<caf::actor>(handle), make_message(request)));
+  }
+
+  /// The same for all requests of a server, over either protocol. Error: not_supported, if its
+  /// release lacks the request.
+  template <class Reply, class Request>
+  caf::expected<Reply> ask(const broker_link& link, const Request& request) const {
+    return ask_if_accepted<Reply, whole_broker_handle>(link, request);
+  }
+  template <class Reply, class Request>
+  caf::expected<Reply> ask(const controller_link& link, const Request& request) const {
+    return ask_if_accepted<Reply, whole_controller_handle>(link, request);
+  }
+  template <class Reply, class Request>
+  caf::expected<Reply> ask(const name_server_link& link, const Request& request) const {
+    return ask_if_accepted<Reply, whole_name_server_handle>(link, request);
+  }
+
+  /// Whether a request that needs this capability may be sent. A local handle stands for a
+  /// remoting connection, whose server refuses by itself what it does not know.
+  template <class Link>
+  bool may_send(const Link& link, capability required) const {
+    return link.capabilities.has(required) || link.handle.node() == core_->routes().node();
   }
 
   cluster_info info() const { return ask_name_server<cluster_info>(get_cluster_info{}); }
@@ -140,6 +162,16 @@ private:
                                  const caf::message& request) const;
   std::vector<response> call_many(const broker_info& broker,
                                   const std::vector<caf::message>& requests) const;
+
+  static capability capability_for(const caf::message& request);
+
+  template <class Reply, class Handle, class Link, class Request>
+  caf::expected<Reply> ask_if_accepted(const Link& link, const Request& request) const {
+    static_assert(responds_with<Handle, Request, Reply>);
+    const auto sent = make_message(request);
+    if (!may_send(link, capability_for(sent))) return outdated_server_error();
+    return reply_in<Reply>(call(caf::actor_cast<caf::actor>(link.handle), sent));
+  }
 
   template <class Handle, class Request, class Reply>
   static constexpr bool responds_with = std::is_same_v<reply_to<Handle, Request>, Reply>;

@@ -113,11 +113,9 @@ group_settings settings_at(const cluster_questions& cluster, const broker_info& 
                            const group_name& group) {
   const auto routes = cluster.core().routes();
   const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  if (!link
-      || (link->handle.node() != routes.node() && !link->capabilities.has(capability::group_flow)))
-    return {};
-  const auto found = cluster.ask<group_config>(caf::actor_cast<gateway_host_handle>(link->handle),
-                                               get_group_config{group});
+  // No capability has this request, but a broker with this one knows it.
+  if (!link || !cluster.may_send(*link, capability::group_flow)) return {};
+  const auto found = cluster.ask<group_config>(*link, get_group_config{group});
   return found ? decode_group_settings(found->json) : group_settings{};
 }
 

@@ -9,26 +9,27 @@ namespace cafmq::administration {
 
 namespace {
 
+name_server_report report_of_name_server(const cluster_questions& cluster,
+                                         const std::string& address, const name_server_link& link) {
+  auto known = cluster.ask<cluster_info>(link, get_cluster_info{});
+  if (!known) return {address, failure_of(known.error())};
+  name_server_report result{address, std::move(*known)};
+  if (auto status = cluster.ask<name_server_status>(link, get_name_server_status{}))
+    result.status = std::move(*status);
+  if (auto site = cluster.ask<site_listing>(link, get_site{})) result.site = std::move(*site);
+  return result;
+}
+
 name_server_report ask_name_server_at(const cluster_questions& cluster,
                                       const std::string& address) {
   const visit here;
   auto& core = cluster.core();
   const auto link = cluster.ask<name_server_link>(core.connector(), connect_name_server{address});
   if (!link) return {address, failure_of(link.error())};
-  auto known = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
+  auto result = report_of_name_server(cluster, address, *link);
   // Over the remoting protocol, the handle is an actor of this client with a connection of its own.
   if (link->handle.node() == core.system().node())
     caf::anon_send_exit(link->handle, caf::exit_reason::user_shutdown);
-  if (!known) return {address, failure_of(known.error())};
-  name_server_report result{address, std::move(*known)};
-  if (link->capabilities.has(capability::reachability))
-    if (auto status = cluster.ask<name_server_status>(
-          caf::actor_cast<reachability_handle>(link->handle), get_name_server_status{}))
-      result.status = std::move(*status);
-  if (link->capabilities.has(capability::site_reports))
-    if (auto site = cluster.ask<site_listing>(caf::actor_cast<site_registry_handle>(link->handle),
-                                              get_site{}))
-      result.site = std::move(*site);
   return result;
 }
 
@@ -47,17 +48,7 @@ std::vector<name_server_report> name_servers(const cluster_questions& cluster) {
 
 std::vector<store_finding> findings_at(const cluster_questions& cluster,
                                        const broker_info& broker) {
-  const auto link =
-    cluster.ask<broker_link>(cluster.core().routes(), connect_broker{broker.address});
-  if (!link) refuse(broker, link.error());
-  // Over the remoting protocol, the broker itself says whether it knows the request.
-  if (link->handle.node() != cluster.core().system().node()
-      && !link->capabilities.has(capability::replica_probes))
-    refuse(errc::not_supported, "broker " + broker.name.value + " reports no typed findings");
-  auto found = cluster.ask<store_findings>(caf::actor_cast<replica_probe_handle>(link->handle),
-                                           get_store_findings{});
-  if (!found) refuse(broker, found.error());
-  return std::move(found->findings);
+  return cluster.ask_broker<store_findings>(broker, get_store_findings{}).findings;
 }
 
 } // namespace cafmq::administration

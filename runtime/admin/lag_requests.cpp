@@ -12,18 +12,6 @@ namespace cafmq::administration {
 
 namespace {
 
-/// A remoting connection has no capabilities, but its broker refuses what it does not know.
-template <class Reply, class Request>
-caf::expected<Reply> try_lag_request(const cluster_questions& cluster, const broker_info& broker,
-                                     const Request& request) {
-  const auto routes = cluster.core().routes();
-  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  if (!link) return link.error();
-  if (link->handle.node() != routes.node() && !link->capabilities.has(capability::lag_reports))
-    return make_error(errc::not_supported);
-  return cluster.ask<Reply>(caf::actor_cast<lag_report_handle>(link->handle), request);
-}
-
 /// Releases up to 1.3 do not say whether a lag is exact. The offsets give its upper bound.
 caf::expected<lag_report> lag_of_earlier_release(const cluster_questions& cluster,
                                                  const broker_info& broker,
@@ -53,7 +41,7 @@ caf::expected<lag_report> lag_of_earlier_release(const cluster_questions& cluste
 
 caf::expected<lag_report> lag_report_of(const cluster_questions& cluster, const broker_info& broker,
                                         const get_lag& request) {
-  const auto encoded = try_lag_request<encoded_lag_report>(cluster, broker, request);
+  const auto encoded = cluster.try_broker<encoded_lag_report>(broker, request);
   if (!encoded && code_of(encoded.error()) == errc::not_supported)
     return lag_of_earlier_release(cluster, broker, request);
   if (!encoded) return encoded.error();
@@ -118,7 +106,7 @@ deleted_group remove_topic_from_group(const cluster_questions& cluster, const gr
   for (const auto& name : result.brokers) {
     const auto broker = cluster.masters({.broker = name.value}).front();
     const auto done =
-      try_lag_request<offsets_committed>(cluster, broker, remove_group_topic{group, topic});
+      cluster.try_broker<offsets_committed>(broker, remove_group_topic{group, topic});
     if (!done && code_of(done.error()) == errc::not_supported)
       refuse(errc::not_supported, "broker " + name.value
                                     + " cannot remove a topic from a group; upgrade it to CafMQ "

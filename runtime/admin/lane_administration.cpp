@@ -9,16 +9,9 @@ namespace cafmq::administration {
 
 namespace {
 
-/// A remoting connection has no capabilities, but its broker refuses what it does not know.
 caf::expected<lane_report> lanes_at(const cluster_questions& cluster, const broker_info& broker,
                                     const group_name& group) {
-  const auto routes = cluster.core().routes();
-  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  if (!link) return link.error();
-  if (link->handle.node() != routes.node() && !link->capabilities.has(capability::group_flow))
-    return make_error(errc::not_supported, "lanes need CafMQ 1.2 or later");
-  return cluster.ask<lane_report>(caf::actor_cast<group_flow_handle>(link->handle),
-                                  describe_lanes{group});
+  return cluster.try_broker<lane_report>(broker, describe_lanes{group});
 }
 
 void add_lane(std::vector<lane_status>& all, const lane_status& part) {

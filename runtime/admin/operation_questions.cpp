@@ -13,16 +13,6 @@ namespace cafmq::administration {
 
 namespace {
 
-template <class Reply, class Request>
-Reply operate(const cluster_questions& cluster, const broker_info& broker, const Request& request) {
-  const auto link =
-    cluster.ask<broker_link>(cluster.core().routes(), connect_broker{broker.address});
-  if (!link) refuse(broker, link.error());
-  auto reply = cluster.ask<Reply>(caf::actor_cast<operations_handle>(link->handle), request);
-  if (!reply) refuse(broker, reply.error());
-  return std::move(*reply);
-}
-
 std::string target_fault(const cluster_questions& cluster, const broker_info& drained,
                          const broker_info& target) {
   const auto own = cluster.ask_broker<broker_settings>(drained, get_settings{});
@@ -68,7 +58,7 @@ std::map<std::string, std::string> cluster_records(const cluster_questions& clus
 
 group_updated configure_group_on(const cluster_questions& cluster, const broker_info& broker,
                                  const configure_group& request) {
-  return operate<group_updated>(cluster, broker, request);
+  return cluster.ask_broker<group_updated>(broker, request);
 }
 
 changed_replicas change_settings_on(const cluster_questions& cluster, const change_settings& wanted,
@@ -93,7 +83,7 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
   auto trial = wanted;
   trial.only_checks = true;
   for (auto& one : result.replicas)
-    one.changes = operate<settings_changed>(cluster, one.broker, trial).changes;
+    one.changes = cluster.ask_broker<settings_changed>(one.broker, trial).changes;
   const auto gets_address = [](const auto& one) {
     return std::ranges::count(one.changes, advertised_host_key, &setting_change::key) > 0;
   };
@@ -110,7 +100,7 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
       auto request = wanted;
       const auto record = records.find(one.broker.address);
       if (record != records.end()) request.assignments.push_back(record->second);
-      one.changes = operate<settings_changed>(cluster, one.broker, request).changes;
+      one.changes = cluster.ask_broker<settings_changed>(one.broker, request).changes;
       if (record != records.end())
         std::erase_if(one.changes,
                       [](const auto& each) { return each.key == cluster_settings_key; });
@@ -130,7 +120,7 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
 broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,
                         const broker_name& target) {
   const auto drained = cluster.masters({.broker = broker.value}).front();
-  const auto running = operate<drain_status>(cluster, drained, get_drain_status{}).target;
+  const auto running = cluster.ask_broker<drain_status>(drained, get_drain_status{}).target;
   auto chosen = target.value.empty() ? running : target;
   if (chosen.value.empty()) chosen = choose_target(cluster, drained);
   // A running drain reports what it waits for.
@@ -144,8 +134,8 @@ broker_name begin_drain(const cluster_questions& cluster, const broker_name& bro
 }
 
 drain_status drain_progress(const cluster_questions& cluster, const broker_name& broker) {
-  return operate<drain_status>(cluster, cluster.masters({.broker = broker.value}).front(),
-                               get_drain_status{});
+  return cluster.ask_broker<drain_status>(cluster.masters({.broker = broker.value}).front(),
+                                          get_drain_status{});
 }
 
 done cancel_drain(const cluster_questions& cluster, const broker_name& broker) {

@@ -126,16 +126,12 @@ private:
     return entry;
   }
 
-  /// The master may have deleted any older topic. Only the native protocol can ask for that.
+  /// The master may have deleted any older topic. Without its response, it may have deleted all.
   wall_time_ms last_deletion() {
-    if (link_.handle.node() == cluster_.core().system().node()
-        || !link_.capabilities.has(capability::definitions))
-      return INT64_MAX;
     if (!last_deletion_) {
-      const auto known = cluster_.ask<broker_definitions>(
-        caf::actor_cast<definitions_handle>(link_.handle), get_definitions{});
-      if (!known) refuse(master_, known.error());
-      last_deletion_ = known->last_deletion;
+      const auto known = cluster_.ask<broker_definitions>(link_, get_definitions{});
+      if (!known && !is_refusal(code_of(known.error()))) refuse(master_, known.error());
+      last_deletion_ = known ? known->last_deletion : INT64_MAX;
     }
     return *last_deletion_;
   }
@@ -168,8 +164,7 @@ private:
     };
     const group_settings usual;
     if (own.is_deleted || (own.revision == 0 && behavior(own) == behavior(usual))) return;
-    const auto found = cluster_.ask<group_config>(
-      caf::actor_cast<gateway_host_handle>(link_.handle), get_group_config{group});
+    const auto found = cluster_.ask<group_config>(link_, get_group_config{group});
     if (!found && code_of(found.error()) != errc::group_not_exist) refuse(master_, found.error());
     const auto there = found ? decode_group_settings(found->json) : usual;
     if (behavior(there) == behavior(own)) return;
@@ -184,8 +179,7 @@ private:
 
   /// Also of a timer that is set aside here: a replica without the recall may have resent it.
   void recall(const truncated_changes::recall& one) {
-    const auto done = cluster_.ask<message_recalled>(
-      caf::actor_cast<topic_recall_handle>(link_.handle), one.request);
+    const auto done = cluster_.ask<message_recalled>(link_, one.request);
     const auto code = done ? errc::none : code_of(done.error());
     if (done)
       ++report_.recalled;

@@ -259,11 +259,7 @@ caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
   auto& core = cluster.core();
   const auto link = cluster.ask<controller_link>(core.connector(), connect_controller{leader});
   if (!link) return link.error();
-  // Over the remoting protocol, the broker that relays the request knows the capabilities.
-  if (!link->capabilities.has(capability::quorums) && link->handle.node() != core.system().node())
-    return make_error(errc::not_supported, "this controller lists no replicas");
-  return cluster.ask<replica_listing>(caf::actor_cast<quorum_handle>(link->handle),
-                                      list_replicas{});
+  return cluster.ask<replica_listing>(*link, list_replicas{});
 }
 
 std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,

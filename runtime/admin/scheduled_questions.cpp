@@ -10,22 +10,6 @@ namespace cafmq::administration {
 
 namespace {
 
-/// A remoting connection has no capabilities, but its broker refuses what it does not know.
-template <class Handle, class Request>
-reply_to<Handle, Request> ask_about_scheduled(const cluster_questions& cluster,
-                                              const broker_info& broker, const Request& request) {
-  const auto routes = cluster.core().routes();
-  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  if (!link) refuse(broker, link.error());
-  if (link->handle.node() != routes.node()
-      && !link->capabilities.has(capability::scheduled_listing))
-    refuse(broker, make_error(errc::not_supported, "listing them needs CafMQ 1.2 or later"));
-  auto reply =
-    cluster.ask<reply_to<Handle, Request>>(caf::actor_cast<Handle>(link->handle), request);
-  if (!reply) refuse(broker, reply.error());
-  return std::move(*reply);
-}
-
 void add_scheduled(const scheduled_page& page, const broker_name& broker,
                    const scheduled_query& query, scheduled_list& to) {
   const auto name = std::make_shared<const std::string>(broker.value);
@@ -60,7 +44,7 @@ scheduled_list scheduled_messages(const cluster_questions& cluster, const schedu
     list_scheduled request{query.topic, query.key, query.due_from, query.due_until};
     for (std::size_t asked = 0; asked < query.requests_max; ++asked) {
       if (result.has_more) request.due_until = result.messages.back().due - 1;
-      const auto page = ask_about_scheduled<scheduled_handle>(cluster, broker, request);
+      const auto page = cluster.ask_broker<scheduled_page>(broker, request);
       add_scheduled(page, broker.name, query, result);
       if (page.is_last) return;
       if (page.next <= request.from)
@@ -79,8 +63,7 @@ message_recalled recall_scheduled(const cluster_questions& cluster, const schedu
            "message " + one.message.msg_id()
              + " cannot be recalled: it waits on a delay level, or is a retry");
   const auto master = cluster.masters({.broker = one.message.broker()}).front();
-  return ask_about_scheduled<topic_recall_handle>(cluster, master,
-                                                  recall_in_topic{id, one.topic, one.due});
+  return cluster.ask_broker<message_recalled>(master, recall_in_topic{id, one.topic, one.due});
 }
 
 } // namespace cafmq::administration

@@ -163,7 +163,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
           const std::set<std::string>& interface) mutable {
         if (!found || !is_of_role(interface, self->system().template message_types<Handle>()))
           return finish(wrong_server(address, what));
-        finish(Link{caf::actor_cast<Handle>(found), capabilities_in(self->system(), interface)});
+        finish(Link{caf::actor_cast<Handle>(found), capabilities_in(interface)});
       },
       [=](caf::error& why) mutable {
         if (why == caf::sec::request_timeout) {

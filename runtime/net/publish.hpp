@@ -4,7 +4,6 @@
 #include <caf/actor_system.hpp>
 #include <caf/expected.hpp>
 #include <cstdint>
-#include <initializer_list>
 #include <set>
 #include <string>
 
@@ -26,11 +25,9 @@ caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_ac
 template <class Handle>
 caf::expected<std::uint16_t> publish(caf::actor_system& system, const Handle& handle,
                                      const std::string& bind_address, std::uint16_t port,
-                                     port_guests guests = {},
-                                     std::initializer_list<capability> capabilities = {}) {
+                                     port_guests guests = {}, capability_set capabilities = {}) {
   auto interface = system.message_types(handle);
-  for (const auto one : capabilities)
-    interface.merge(requests_of(system, one));
+  interface.merge(requests_of(capabilities));
   return open_port(system, caf::actor_cast<caf::strong_actor_ptr>(handle), std::move(interface),
                    bind_address, port, std::move(guests));
 }

@@ -362,8 +362,9 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                      {inside.counters, &inside.counters->forwarding},
                                      site_greeting::purpose::client,
                                      terms.other_site});
-  const auto opened = publish(system, broker, config.bind_address, inside.port,
-                              {inside.clients.take, terms.link}, broker_capabilities);
+  const auto opened =
+    publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link},
+            capabilities_of(request_receiver::broker));
   if (!opened) return opened.error();
   constexpr int distance = 2;
   if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)

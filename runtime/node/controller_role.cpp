@@ -55,7 +55,7 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
     });
   const auto opened =
     publish(system, role->controller_, config.bind_address, config.listen_port,
-            {role->tools_.take, terms.link}, {capability::elections, capability::quorums});
+            {role->tools_.take, terms.link}, capabilities_of(request_receiver::controller));
   if (opened) {
     role->port_ = *opened;
     return role;

@@ -125,7 +125,7 @@ class Checks:
     def native_requests(self) -> None:
         """A length at each of the first positions: as long as a body allows, and far longer."""
         client = self.remoting()
-        for kind in re.findall(r"\w+", found_in("actors/gateway/remoting/native_operations.hpp", r"operation_list<(pop.*?)>")[0]):
+        for kind in found_in("messages/request_table.hpp", r"X\((\w+), \w+, (?:broker|controller), \w+, \w+, users,"):
             for before in range(6):
                 for length in (256 * KIB, (1 << 32) - 1):
                     got = self.ask(client, 30001, {"type": f"cafmq::{kind}"}, bytes(before) + wire.varint(length) + bytes(260 * KIB))

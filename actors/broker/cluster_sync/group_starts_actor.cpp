@@ -61,8 +61,8 @@ void start_broadcasters(caf::event_based_actor* self, const group_start_job& job
           start_broadcaster(self, job, {group.group, client, read.topic});
   }
   if (!may_have_offline || !job.lists_broadcasters) return open.finish();
-  make_request(self, caf::actor_cast<broadcaster_list_handle>(job.other_master),
-               start_request_limit, list_broadcast_members{})
+  make_request(self, caf::actor_cast<whole_broker_handle>(job.other_master), start_request_limit,
+               list_broadcast_members{})
     .then(
       [=](const broadcast_member_list& known) {
         for (const auto& member : known.subscriptions)

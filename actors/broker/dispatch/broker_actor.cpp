@@ -24,8 +24,10 @@
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/client_software.hpp"
 #include "actors/support/audit_actor.hpp"
+#include "actors/support/behavior_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/server_messages.hpp"
 
 namespace cafmq {
 
@@ -169,7 +171,7 @@ caf::result<retention_done> pass_to_log(pointer self, const run_retention& reque
 
 template <class... Others>
 inbox::behavior_type broker_handlers(pointer self, Others... others) {
-  return {
+  return checked_behavior<inbox>(
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
     while_serving(self, service::reading, take_pull),
@@ -182,8 +184,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     [=](const release_queues& notice) { take_release(self, notice); },
     while_serving(self, service::groups, take_commit),
     while_serving(self, service::groups, ask_offsets),
-    while_serving(self, service::groups, take_lock),
-    while_serving(self, service::groups, take_pop),
+    while_serving(self, service::groups, take_lock), while_serving(self, service::groups, take_pop),
     while_serving(self, service::groups, take_settling),
     while_serving(self, service::groups, take_lite_sync),
     while_serving(self, service::groups, take_lite_pop),
@@ -198,8 +199,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::writing, remove_topic),
     [=](const get_topic_configs& query) { return list_configs(self, query); },
     [=](const get_topic_stats& query) { return stats_of(self, query); },
-    while_serving(self, service::groups, take_list),
-    while_serving(self, service::groups, describe),
+    while_serving(self, service::groups, take_list), while_serving(self, service::groups, describe),
     while_serving(self, service::writing, take_group_deletion),
     while_serving(self, service::looking_up, view),
     while_serving(self, service::looking_up, find_by_key),
@@ -231,9 +231,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
     [=](accept_tunnels) { adopt_tunnel_host(self); },
     [=](const producer_group_empty& idle) { end_producer_group(self, idle); },
-    [=](tick) { take_tick(self); },
-    others...,
-  };
+    [=](tick) { take_tick(self); }, others...);
 }
 
 inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {

@@ -167,7 +167,7 @@ void forget_broadcast_positions(const state& broker, const topic_name& topic) {
 
 caf::result<broadcast_member_list> list_broadcasters(pointer self,
                                                      const list_broadcast_members& request) {
-  return self->delegate(caf::actor_cast<broadcaster_list_handle>(self->state.parts.metadata_store),
+  return self->delegate(caf::actor_cast<whole_broker_handle>(self->state.parts.metadata_store),
                         request);
 }
 

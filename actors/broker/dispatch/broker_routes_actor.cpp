@@ -202,10 +202,7 @@ register_replica registration(const state& broker, const route_desk::link& to) {
                           is_forced_master(broker),
                           to.told.has_value(),
                           to.told.value_or(data_version{})};
-  capability_set capabilities;
-  for (const auto one : broker_capabilities)
-    capabilities.add(one);
-  result.capabilities = capabilities.bits();
+  result.capabilities = capabilities_of(request_receiver::broker).bits();
   for (const auto& name : to.changed)
     if (const auto* topic = topics.find(name))
       result.replica.topics.push_back(*topic);

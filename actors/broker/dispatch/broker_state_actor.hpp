@@ -50,27 +50,20 @@ struct filters_due {
 };
 
 using inbox = extended_handle<
-  broker_handle, scheduled_page(list_scheduled), duty_changed(change_duty),
-  metadata_taken(take_metadata), void(merge_progress), void(delay_locks), void(watch_topics),
-  void(topic_route_changed), send_receipt(deliver_due), transactions_checked(check_transactions),
-  reign(force_master), lite_topics_synced(sync_lite_topics), popped_lite(pop_lite),
-  popped_settled(reclaim_popped), void(group_skipped), group_updated(configure_group),
+  whole_broker_handle, duty_changed(change_duty), metadata_taken(take_metadata),
+  void(merge_progress), void(delay_locks), void(watch_topics), void(topic_route_changed),
+  send_receipt(deliver_due), transactions_checked(check_transactions),
+  lite_topics_synced(sync_lite_topics), popped_lite(pop_lite), void(group_skipped),
   group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
-  retention_done(run_retention), group_config(get_group_config), settings_changed(change_settings),
-  settings_changed(reload_settings), drain_status(get_drain_status), send_receipt(adopt_messages),
+  retention_done(run_retention), settings_changed(reload_settings), send_receipt(adopt_messages),
   group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
   tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
-  metadata_taken(follow_metadata_log), void(retention_applied), log_description(describe_log),
+  metadata_taken(follow_metadata_log), void(retention_applied),
   election_description(describe_election), void(producer_group_empty), group_joined(join_as_user),
-  transactions_checked(find_producer), broker_definitions(get_definitions),
-  message_recalled(recall_in_topic), send_receipt(send_ordered), layout_report(get_layout),
-  lane_report(describe_lanes), group_demand(get_group_demand), replica_probed(probe_replica),
-  store_findings(get_store_findings), read_granted(get_read_grant),
+  transactions_checked(find_producer), read_granted(get_read_grant),
   unfinished_messages(check_barrier), other_demands(exchange_demands),
-  learner_response(learner_request), site_replica(move_site), encoded_lag_report(get_lag),
-  lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor),
-  offsets_committed(remove_group_topic), broadcast_member_list(list_broadcast_members),
-  void(filters_due), void(layout_reminder), void(tick)>;
+  lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor), void(filters_due),
+  void(layout_reminder), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
@@ -221,6 +222,9 @@ void own_line(Self* self, const line_maker& line) {
 
 apache_inbox::behavior_type apache_name_server(apache_pointer self, const line_maker& line) {
   make_safe(self);
+  forward_native_requests(self, [](const call&, const native_reader& then) {
+    then(make_error(errc::not_supported, "Apache's name server does not support this operation"));
+  });
   own_line(self, line);
   self->delayed_send(self, apache_poll_period, poll_apache{});
   return {

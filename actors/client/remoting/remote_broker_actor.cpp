@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "actors/client/remoting/broker_endpoint.hpp"
+#include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_broker_state_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
@@ -290,18 +291,6 @@ void serve(remote_pointer self, const command& question) {
   }
 }
 
-template <class Request>
-auto natively(remote_pointer self) {
-  return [=](const Request& request) { return ask_natively(self, request); };
-}
-
-template <class Request>
-constexpr auto for_brokers_only =
-  [](const Request&) -> caf::result<reply_to<broker_handle, Request>> {
-  return make_error(errc::not_supported,
-                    "replication needs the native protocol (client.protocol=CAFMQ)");
-};
-
 /// A silent broker is replaced in the routes, but a proxy behind a load balancer keeps its address.
 /// A connection with locks stays open: closing it would release them under a running listener.
 void watch_proxy(remote_pointer self) {
@@ -339,6 +328,9 @@ void take_broker_frames(remote_pointer self, const frames_received& frames) {
 
 broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_parts parts) {
   make_safe(self);
+  forward_native_requests(self, [self](call what, const native_reader& then) {
+    ask(self, std::move(what), body_reader(then));
+  });
   connect(self, std::move(parts));
   self->delayed_send(self, between_looks, look_at_groups{});
   return {
@@ -348,7 +340,6 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     },
     [=](const pull_messages& letter) { return pull(self, letter); },
     [=](const return_messages& letter) { return give_back(self, letter); },
-    natively<reset_offsets>(self),
     [=](const get_queue_bounds& letter) { return find_bounds(self, letter); },
     [=](const search_offset& letter) { return find_time(self, letter); },
     [=](const join_consumer_group& letter) { return join(self, letter); },
@@ -360,31 +351,7 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     [=](const unlock_queues& letter) { unlock(self, letter); },
     [=](const join_producer_group& letter) { return join(self, letter); },
     [=](const leave_producer_group& letter) { return leave(self, letter); },
-    natively<update_topic>(self),
-    natively<delete_topic>(self),
-    natively<get_topic_configs>(self),
-    natively<get_topic_stats>(self),
-    natively<list_groups>(self),
-    natively<update_group>(self),
     [=](const end_transactions& letter) { return end(self, letter); },
-    natively<list_transactions>(self),
-    natively<describe_group>(self),
-    natively<delete_group>(self),
-    natively<view_message>(self),
-    natively<query_messages>(self),
-    natively<recall_message>(self),
-    natively<get_broker_status>(self),
-    natively<get_traffic>(self),
-    natively<get_settings>(self),
-    natively<access_request>(self),
-    for_brokers_only<follow_log>,
-    for_brokers_only<copy_log>,
-    for_brokers_only<get_records>,
-    for_brokers_only<copy_metadata>,
-    for_brokers_only<end_acting>,
-    for_brokers_only<return_groups>,
-    natively<pop_messages>(self),
-    natively<settle_popped>(self),
     [=](check_connection) { watch_proxy(self); },
     [=](const frames_received& frames) { take_broker_frames(self, frames); },
     [=](look_at_groups look) {
@@ -393,16 +360,6 @@ broker_inbox::behavior_type remote_broker(remote_pointer self, remote_broker_par
     },
     [=](const relay_call& relayed) { return pass_on(self, relayed); },
     [=](const route_polled& polled) { update_route(self, polled.route); },
-    natively<change_settings>(self),
-    natively<list_scheduled>(self),
-    natively<recall_in_topic>(self),
-    natively<get_drain_status>(self),
-    natively<configure_group>(self),
-    natively<describe_lanes>(self),
-    natively<get_lag>(self),
-    natively<remove_group_topic>(self),
-    natively<get_group_config>(self),
-    natively<get_store_findings>(self),
   };
 }
 

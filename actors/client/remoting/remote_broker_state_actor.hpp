@@ -28,12 +28,15 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::remote::look_at_groups)
 
 namespace cafmq::remote {
 
-using broker_inbox = extended_handle<
-  broker_handle, void(frames_received), void(look_at_groups), void(route_polled),
-  relayed_reply(relay_call), settings_changed(change_settings), drain_status(get_drain_status),
-  group_updated(configure_group), scheduled_page(list_scheduled), message_recalled(recall_in_topic),
-  lane_report(describe_lanes), encoded_lag_report(get_lag), offsets_committed(remove_group_topic),
-  group_config(get_group_config), store_findings(get_store_findings), void(check_connection)>;
+/// What it translates into RocketMQ's requests. It forwards the other requests of a broker.
+using broker_inbox = typed_handle<
+  send_receipt(send_batch), void(send_oneway), pulled_messages(pull_messages),
+  send_receipt(return_messages), queue_bounds(get_queue_bounds), found_offset(search_offset),
+  group_joined(join_consumer_group), group_left(leave_consumer_group), void(release_queues),
+  offsets_committed(commit_offsets), committed_offsets(fetch_offsets), locked_queues(lock_queues),
+  void(unlock_queues), group_joined(join_producer_group), group_left(leave_producer_group),
+  transactions_ended(end_transactions), void(check_connection), void(frames_received),
+  void(look_at_groups), relayed_reply(relay_call), void(route_polled)>;
 
 /// The inside of a remote broker. remote_broker_actor.cpp has messages and offsets,
 /// remote_groups_actor.cpp what members of groups do.

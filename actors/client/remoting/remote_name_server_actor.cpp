@@ -12,6 +12,7 @@
 #include "actors/client/remoting/broker_endpoint.hpp"
 #include "actors/client/remoting/connection_watch.hpp"
 #include "actors/client/remoting/master_watch.hpp"
+#include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/names.hpp"
@@ -220,6 +221,9 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
                                                credentials who, const route_listener& routes,
                                                routing mode) {
   make_safe(self);
+  forward_native_requests(self, [self](call what, const native_reader& then) {
+    send_call(self, std::move(what), body_reader(then));
+  });
   self->state.mode = mode;
   self->state.calls.emplace(std::move(who));
   self->state.routes = routes;

@@ -51,7 +51,7 @@ auto refusal_of(pointer self, const answer_slip& to) {
 
 template <class Request>
 auto ask(pointer self, Request request) {
-  return make_request(self, caf::actor_cast<whole_controller>(self->state.parts.controller),
+  return make_request(self, caf::actor_cast<whole_controller_handle>(self->state.parts.controller),
                       request_limit, std::move(request));
 }
 

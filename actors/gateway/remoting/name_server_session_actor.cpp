@@ -12,6 +12,7 @@
 
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/remoting/delegated_authorization_actor.hpp"
+#include "actors/gateway/remoting/native_operations.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/session_facts.hpp"
@@ -31,6 +32,7 @@
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/server_messages.hpp"
 #include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
@@ -352,26 +354,22 @@ void serve_native(pointer self, const command& request, const answer_slip& to) {
   } else if constexpr (std::is_same_v<Request, get_cluster_info>) {
     show_cluster_natively(self, to);
   } else {
-    using reply_type = reply_to<name_server_handle, Request>;
-    ask<reply_type>(self, to, *message,
-                    [](const reply_type& found) { return remoting::encode_native(found); });
+    static_assert(request_traits<Request>::senders == request_senders::anyone,
+                  "a request of users needs a branch that names the brokers that authorize it");
+    make_request(self, caf::actor_cast<whole_name_server_handle>(self->state.parts.name_server),
+                 caf::infinite, *message)
+      .then([=](const auto& found) { reply(self, to, {}, remoting::encode_native(found)); },
+            [=](const caf::error& why) { reply(self, to, remoting::native_failure(why)); });
   }
 }
 
 void take_native(pointer self, const command& request, const answer_slip& to) {
-  using remoting::native_type;
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
-  if (type == native_type<get_cluster_info>)
-    return serve_native<get_cluster_info>(self, request, to);
-  if (type == native_type<describe_topics>) return serve_native<describe_topics>(self, request, to);
-  if (type == native_type<subscribe_routes>)
-    return serve_native<subscribe_routes>(self, request, to);
-  if (type == native_type<unregister_broker>)
-    return serve_native<unregister_broker>(self, request, to);
-  reply(self, to,
-        remoting::native_failure(
-          make_error(errc::not_supported,
-                     "this name server serves that operation only over the native protocol")));
+  const auto serve_as = [&](auto kind) {
+    serve_native<typename decltype(kind)::type>(self, request, to);
+  };
+  if (!serve_native_operation<request_receiver::name_server>(all_requests{}, type, serve_as))
+    reply(self, to, remoting::unserved_native(type));
 }
 
 void serve(pointer self, const command& request, const answer_slip& to) {

@@ -1,30 +1,41 @@
 #pragma once
 
+#include <string_view>
 #include <type_traits>
 
-#include "messages/handles.hpp"
+#include "actors/rules/change_text.hpp"
+#include "messages/remoting/native_request.hpp"
+#include "messages/request_table.hpp"
 
 namespace cafmq::gateway {
 
-template <class... Requests>
-struct operation_list {};
+/// Whether the session of `Server` takes it in a `request_code::native_request`. A broker also
+/// takes the requests for its controllers.
+template <request_receiver Server, class Request>
+inline constexpr bool
+  is_native_operation = request_traits<Request>::senders != request_senders::nodes
+                        && (request_traits<Request>::receiver == request_receiver::name_server)
+                             == (Server == request_receiver::name_server);
 
-/// What a broker serves in a `request_code::native_request`. Replication is not among it.
-using native_operations = operation_list<
-  pop_messages, settle_popped, join_consumer_group, leave_consumer_group, return_messages,
-  end_transactions, recall_message, recall_in_topic, list_scheduled, view_message, query_messages,
-  get_topic_configs, get_topic_stats, update_topic, delete_topic, list_groups, describe_group,
-  update_group, delete_group, reset_offsets, list_transactions, get_broker_status, get_traffic,
-  get_settings, access_request, get_controller_status, promote_member, change_settings,
-  get_drain_status, get_controller_set, change_controllers, forget_reign, configure_group,
-  describe_lanes, get_group_config, get_store_findings, list_replicas, get_lag, remove_group_topic>;
+template <request_receiver Server, class Request, class Serve>
+bool serve_if_named([[maybe_unused]] std::string_view type, [[maybe_unused]] const Serve& serve) {
+  if constexpr (is_native_operation<Server, Request>) {
+    static_assert((request_traits<Request>::handling == request_handling::audited)
+                    == administrative_change<Request>,
+                  "a request has a change_text exactly if its row says audited");
+    if (type == remoting::native_type<Request>) {
+      serve(std::type_identity<Request>{});
+      return true;
+    }
+  }
+  return false;
+}
 
-template <class Request, class... Others>
-inline constexpr bool is_one_of = (std::is_same_v<Request, Others> || ...);
-
-template <class Request>
-inline constexpr bool is_for_controller =
-  is_one_of<Request, get_controller_status, promote_member, get_controller_set, change_controllers,
-            forget_reign, list_replicas>;
+/// Calls `serve` with the `std::type_identity` of the request named `type`. False: `Server` has no
+/// such operation.
+template <request_receiver Server, class... Requests, class Serve>
+bool serve_native_operation(request_list<Requests...>, std::string_view type, const Serve& serve) {
+  return (serve_if_named<Server, Requests>(type, serve) || ...);
+}
 
 } // namespace cafmq::gateway

@@ -10,6 +10,7 @@
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/request_rows.hpp"
 
 namespace cafmq::gateway {
 
@@ -45,12 +46,6 @@ constexpr remoting::request_code large_responses[] = {query_message,
                                                       get_all_topics,
                                                       get_kv_config};
 
-constexpr std::string_view large_native_responses[] = {
-  "cafmq::view_message",      "cafmq::query_messages",  "cafmq::return_messages",
-  "cafmq::get_topic_configs", "cafmq::get_topic_stats", "cafmq::list_groups",
-  "cafmq::list_transactions", "cafmq::get_traffic",     "cafmq::get_settings",
-  "cafmq::describe_topics",   "cafmq::get_lag"};
-
 bool has(const auto& list, const auto& value) {
   return std::ranges::find(list, value) != std::end(list);
 }
@@ -65,13 +60,18 @@ std::string_view native_type_of(const remoting::command& request) {
   return remoting::request_fields{request}.text_or(remoting::native_type_field, {});
 }
 
+bool has_large_native_response(std::string_view type) {
+  const auto* row = type.empty() ? nullptr : find_request_row(type);
+  return row != nullptr && row->handling == request_handling::large;
+}
+
 bool has_large_response(const remoting::command& request) {
   const remoting::name_server_code code{request.code};
   return !request.is_answer()
          && (has(large_responses, remoting::request_code{request.code})
              || code == remoting::name_server_code::get_kv_namespace
              || code == remoting::name_server_code::get_cluster_topics
-             || has(large_native_responses, native_type_of(request)));
+             || has_large_native_response(native_type_of(request)));
 }
 
 /// A send or pull with a short header breaks no limit here, so it need not be parsed twice.

@@ -3,6 +3,7 @@
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/request_rows.hpp"
 
 namespace cafmq::gateway {
 
@@ -25,11 +26,9 @@ request_target target_of_request(const remoting::command& request) {
                : request_target::one_broker;
     case request_code::native_request: {
       const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
-      using remoting::native_type;
-      for (const auto own : {native_type<get_cluster_info>, native_type<describe_topics>,
-                             native_type<subscribe_routes>})
-        if (type == own) return request_target::name_server;
-      return request_target::one_broker;
+      const auto* row = find_request_row(type);
+      return row != nullptr && row->senders == request_senders::anyone ? request_target::name_server
+                                                                       : request_target::one_broker;
     }
     default: return request_target::one_broker;
   }

@@ -1,5 +1,3 @@
-#include <algorithm>
-#include <array>
 #include <caf/typed_event_based_actor.hpp>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/server_messages.hpp"
 
 namespace cafmq::gateway {
 
@@ -38,14 +37,12 @@ void serve_native(session_pointer self, const command& request, const request_co
   } else if constexpr (std::is_same_v<Request, update_topic>) {
     drop_broker_attributes(*message);
   }
-  if constexpr (is_for_controller<Request>) {
+  if constexpr (request_traits<Request>::receiver == request_receiver::controller) {
     const auto address =
       remoting::request_fields{request}.text_or(remoting::native_controller_field, {});
     broker.ask_controller(to.who, std::string{address}, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, update_group>) {
     broker.read_or_update(to.who, *message, done, failed);
-  } else if constexpr (std::is_same_v<Request, get_store_findings>) {
-    broker.list_store_findings(to.who, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_message>) {
     broker.recall_by_key(to.who, message->unique_key, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_in_topic>) {
@@ -79,29 +76,17 @@ void serve_login(session_pointer self, const command& request, const request_con
   respond_with{self, to}(why);
 }
 
-struct native_handler {
-  std::string_view type;
-  void (*serve)(session_pointer, const command&, const request_context&);
-};
-
-template <class... Requests>
-constexpr auto handlers_of(operation_list<Requests...>) {
-  return std::array{native_handler{remoting::native_type<Requests>, serve_native<Requests>}...};
-}
-
 } // namespace
 
 void take_native(session_pointer self, const command& request, const request_context& to) {
-  static constexpr auto all = handlers_of(native_operations{});
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
   if (type == remoting::challenge_type || type == remoting::login_type)
     return serve_login(self, request, to, type);
-  const auto* found = std::ranges::find(all, type, &native_handler::type);
-  if (found != all.end()) return found->serve(self, request, to);
-  answer(
-    self, to,
-    remoting::native_failure(make_error(
-      errc::not_supported, "this broker serves that operation only over the native protocol")));
+  const auto serve_as = [&](auto kind) {
+    serve_native<typename decltype(kind)::type>(self, request, to);
+  };
+  if (!serve_native_operation<request_receiver::broker>(all_requests{}, type, serve_as))
+    answer(self, to, remoting::unserved_native(type));
 }
 
 } // namespace cafmq::gateway

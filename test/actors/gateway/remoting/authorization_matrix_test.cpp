@@ -1,5 +1,5 @@
 // Every request of the remoting protocol, at a broker and at a name server, from every kind of
-// client. A request without a row fails the test; a native one does not compile.
+// client. A request without a row fails the test; a native one must then concern the cluster.
 
 #include <doctest/doctest.h>
 #include <map>
@@ -15,6 +15,8 @@
 #include "messages/remoting/access_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/signature.hpp"
+#include "messages/request_rows.hpp"
+#include "messages/server_messages.hpp"
 #include "support/virtual_cluster.hpp"
 
 namespace authorization_matrix_test {
@@ -191,11 +193,8 @@ row row_of(const remove_group_topic&) {
 }
 row row_of(const list_transactions& x) { return native(x, {on_cluster(may_get)}); }
 template <class Request>
-requires gateway::is_one_of<Request, get_broker_status, get_traffic, get_settings,
-                            get_controller_status, get_drain_status, get_store_findings,
-                            list_replicas, get_controller_set>
-  row row_of(const Request& x) {
-  return native(x, {on_cluster(may_get)});
+row row_of(const Request& x) {
+  return native(x, {on_cluster(administrative_change<Request> ? may_update : may_get)});
 }
 row row_of(const access_request&) {
   return native(access_request{3'005}, {on_cluster(may_update)});
@@ -210,9 +209,13 @@ row row_of(const configure_group&) {
 row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const forget_reign& x) { return native(x, {on_cluster(may_update)}); }
 
-template <class... Requests>
-std::vector<row> rows_of(gateway::operation_list<Requests...>) {
-  return {row_of(Requests{})...};
+std::vector<row> native_rows() {
+  std::vector<row> rows;
+  for (const auto& one : request_rows())
+    gateway::serve_native_operation<request_receiver::broker>(
+      all_requests{}, one.name,
+      [&](auto kind) { rows.push_back(row_of(typename decltype(kind)::type{})); });
+  return rows;
 }
 
 /// The users of a row. `without-N` has every permission except the N-th that the row needs.
@@ -362,7 +365,7 @@ TEST_CASE("authorization: each light queue that a message names, and the origins
 TEST_CASE("authorization: each request of a broker, from each kind of client") {
   first_message(); // before another cluster exists
   auto rows = remoting_rows();
-  std::ranges::move(rows_of(gateway::native_operations{}), std::back_inserter(rows));
+  std::ranges::move(native_rows(), std::back_inserter(rows));
   std::set<std::int32_t> without_row;
   for (const auto code : gateway::served_request_codes())
     without_row.insert(static_cast<std::int32_t>(code));
@@ -391,6 +394,23 @@ TEST_CASE("authorization: each request of a name server, from each kind of clien
     for (auto code = first; code < first + (first == 0 ? 1'000 : 20); ++code)
       if (!known.contains(code))
         CHECK_MESSAGE(stage.client.call("", {code, {}}).code == 3, "request ", code, " has no row");
+}
+
+TEST_CASE("authorization: no user may send the requests of nodes") {
+  const auto check_refusals = [](remoting_client& client) {
+    for (const auto& one : request_rows())
+      if (one.senders == request_senders::nodes)
+        CHECK_MESSAGE(client.call("super", {30'001, {}, {{"type", std::string{one.name}}}}).remark
+                        == sentence(remoting::nodes_only_error()),
+                      one.name);
+  };
+  first_message();
+  {
+    broker_with_users broker{users_for({})};
+    check_refusals(broker.client);
+  }
+  name_server_with_users names{{}};
+  check_refusals(names.client);
 }
 
 TEST_CASE("authorization: a name server changes nothing that no broker has checked") {
