@@ -14,6 +14,7 @@ bool gathering::takes(const outgoing& send, std::size_t bytes_max) const {
 
 void gathering::add(outgoing send, std::span<const std::uint8_t> records) {
   drafts.insert(drafts.end(), records.begin(), records.end());
+  earliest_deadline = std::min(earliest_deadline, send.deadline);
   sends.push_back(std::move(send));
 }
 
@@ -28,11 +29,13 @@ void send_lane::add(outgoing send, std::span<const std::uint8_t> records) {
   waiting_.back().add(std::move(send), records);
 }
 
-bool send_lane::holds_late(std::chrono::steady_clock::time_point now) const {
-  return std::any_of(waiting_.begin(), waiting_.end(), [&](const gathering& batch) {
-    return std::any_of(batch.sends.begin(), batch.sends.end(),
-                       [&](const outgoing& send) { return send.deadline <= now; });
-  });
+bool send_lane::holds_late(std::chrono::steady_clock::time_point now) {
+  for (auto& batch : waiting_) {
+    if (batch.earliest_deadline > now) continue;
+    batch.earliest_deadline = std::ranges::min_element(batch.sends, {}, &outgoing::deadline)->deadline;
+    if (batch.earliest_deadline <= now) return true;
+  }
+  return false;
 }
 
 gathering send_lane::take() {

@@ -17,6 +17,9 @@ namespace cafmq {
 struct gathering {
   byte_block::bytes drafts;
   std::vector<outgoing> sends;
+  /// No send has an earlier one. It is only a lower bound, because deadlines can be extended.
+  std::chrono::steady_clock::time_point earliest_deadline =
+    std::chrono::steady_clock::time_point::max();
 
   /// May `send` come along? Those of a batch have one wait flag and one delay class; the batch's
   /// size limit is exceeded only by a single larger send.
@@ -47,9 +50,9 @@ public:
   /// Gives each send to `use(send, records)`, except those for which `keeps(send)`: they stay.
   template <class Keeps, class Use>
   void take_unless(Keeps keeps, Use use);
-  /// To change their sends in place.
+  /// To change their sends in place. No deadline may become earlier.
   std::deque<gathering>& batches() { return waiting_; }
-  bool holds_late(std::chrono::steady_clock::time_point now) const;
+  bool holds_late(std::chrono::steady_clock::time_point now);
 
 private:
   const std::size_t batch_bytes_max_;

@@ -96,4 +96,15 @@ TEST_CASE_FIXTURE(lane_fixture, "send_lane: sends can be taken out of the middle
   CHECK(take_all() == "b ");
 }
 
+TEST_CASE_FIXTURE(lane_fixture, "send_lane: a send is late at its extended deadline") {
+  time_point now{};
+  add('a', true, now + 5s);
+  add('b', true, now + 1s);
+  lane.batches().front().sends.back().deadline = now + 3s;
+  CHECK_FALSE(lane.holds_late(now + 2s));
+  CHECK(lane.holds_late(now + 3s));
+  add('c', true, now + 2s);
+  CHECK(lane.holds_late(now + 2s));
+}
+
 } // namespace send_lane_test
