@@ -15,6 +15,7 @@
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/group_findings.hpp"
 #include "runtime/admin/reports/largest_topics.hpp"
+#include "runtime/admin/reports/master_spread.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/conflict_warnings.hpp"
 #include "runtime/cli/deployment/production_review.hpp"
@@ -196,6 +197,7 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
     for (auto& one : find_conflicts(cluster, {}))
       found.push_back({weight::note, std::move(one.what), std::move(one.remedy)});
   std::ranges::copy(review_for_production(seen.report), std::back_inserter(found));
+  if (auto uneven = examine_master_spread(seen.report)) found.push_back(std::move(*uneven));
   std::ranges::copy(review_connection(config), std::back_inserter(found));
   return found;
 }
