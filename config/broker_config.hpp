@@ -160,6 +160,9 @@ struct broker_config {
   /// An acting slave grants nothing that its master could grant, too.
   bool lock_in_strict_mode = false;
 
+  /// The controllers spread the masters by it; empty: the host of the broker's address.
+  std::string machine_name{};
+
   bool has_other_site() const { return !other_site_namesrv_addr.empty(); }
 
   /// Clients need a user. Policies would be worthless for a name that nobody has verified.

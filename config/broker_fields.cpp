@@ -13,6 +13,9 @@ void add_broker_names(field_builder<broker_config>& f) {
   f.number("brokerId", &config::broker_id, "", 0, int32_max,
            "0 for the master, above 0 for its slaves. With controllerAddr, each replica of a "
            "brokerName has its own id from 1 up, regardless of its role.");
+  f.text("machineName", &config::machine_name,
+         "The machine that the broker runs on, for controller.balanceMasters. Empty: the host of "
+         "its address. Set it where brokers of one machine have different addresses.");
   f.text("zoneName", &config::zone_name,
          "The broker's zone. A RocketMQ client in zone mode is routed to the masters of its zone.");
   f.text("brokerIP1", &config::broker_ip1,

@@ -30,6 +30,8 @@ struct controller_config {
   bool joins = false;
   /// A broker name that the controllers do not know gets a master when so many replicas run.
   std::int32_t initial_replicas = 1;
+  /// Planned switchovers spread the masters of several broker names over the machines.
+  bool balance_masters = false;
 };
 
 } // namespace cafmq

@@ -148,6 +148,9 @@ void add_controller_fields(std::vector<config_field>& table) {
            "A broker name that the controllers do not know gets its first master when this many "
            "replicas run. Set it to their number: then controllers that have lost their state "
            "elect no empty replica while the one with the messages is down.");
+  f.flag("balanceMasters", &config::balance_masters,
+         "Spreads the masters of several broker names evenly over the machines, by planned "
+         "switchovers. A master that an operator has promoted stays. Set it on all controllers.");
   f.flag("enableElectUncleanMaster", &config::enable_elect_unclean_master,
          "When no replica with all acknowledged messages is left, an out-of-sync replica is "
          "elected, and the messages that it lacks are lost. When off, sends wait until an in-sync "

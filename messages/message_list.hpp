@@ -278,6 +278,7 @@
   X(store_times)                                                                                   \
   X(subscribe_routes)                                                                              \
   X(suspend_consuming)                                                                             \
+  X(switch_master)                                                                                 \
   X(sync_files)                                                                                    \
   X(sync_lite_topics)                                                                              \
   X(sync_log)                                                                                      \

@@ -30,6 +30,7 @@ enum class capability : std::uint8_t {
   lag_reports,
   address_mapping,
   broadcasters,
+  balancing,
   none = UINT8_MAX, ///< the request is older than capabilities
 };
 
@@ -115,6 +116,7 @@ enum class request_senders : std::uint8_t {
   X(get_controller_set, controller_set, controller, none, plain, users, on_cluster(may_get))       \
   X(list_replicas, replica_listing, controller, quorums, plain, users, on_cluster(may_get))        \
   X(promote_member, reign, controller, none, audited, users, on_cluster(may_update))               \
+  X(switch_master, reign, controller, balancing, audited, users, on_cluster(may_update))           \
   X(change_controllers, controller_set, controller, none, audited, users, on_cluster(may_update))  \
   X(forget_reign, reign, controller, none, audited, users, on_cluster(may_update))                 \
   /* Name servers. They must respond while no broker is there to check a password. */              \

@@ -66,9 +66,14 @@ void announce(controller_pointer self, const broker_name& broker) {
   });
 }
 
-void begin(controller_pointer self, const begin_reign& next,
+void begin(controller_pointer self, begin_reign next,
            const std::function<void(const caf::expected<reign>&)>& then) {
   const auto broker = next.next.reign.broker;
+  const auto pins = [&](const controller_state::promotion& one) {
+    return one.pins && one.wish.broker == broker && one.wish.member == next.next.reign.master;
+  };
+  next.next.is_pinned =
+    is_balancing(self->state) && std::ranges::any_of(self->state.promotions, pins);
   self->state.node->propose(write_command(next), [=](agreement how, const std::string& result) {
     auto& state = self->state;
     state.course->settle(broker, self->clock().now());
@@ -125,6 +130,7 @@ void look_after(controller_pointer self) {
   state.led_term = term;
   state.members.clear();
   state.recording.clear();
+  state.balance = {};
   for (auto& one : std::exchange(state.promotions, {}))
     one.promise.deliver(not_leading(state));
   if (term == 0) return;
@@ -257,20 +263,22 @@ caf::result<reign> replace(controller_pointer self, const resign& wish) {
   return promise;
 }
 
-caf::result<reign> promote(controller_pointer self, const promote_member& wish) {
+caf::result<reign> promote(controller_pointer self, const promote_member& wish, bool pins) {
   audit::native_change(self->system(), self->current_sender(), change_text(wish));
   auto& state = self->state;
   look_after(self);
   if (auto refused = refusal(state, wish.broker, wish.member)) return std::move(*refused);
   const auto& now = state.agreed.find(wish.broker)->reign;
-  if (now.master == wish.member) return now;
+  if (now.master == wish.member) return pins ? pin(self, now) : caf::result<reign>{now};
   const auto master = state.members.find({wish.broker, now.master});
   if (master == state.members.end())
     return make_error(errc::broker_not_exist,
                       "the master of " + wish.broker.value
                         + " cannot be reached; the controllers replace it automatically");
   auto promise = self->make_response_promise<reign>();
-  state.promotions.push_back({wish, now.epoch, self->clock().now() + promotion_limit, promise});
+  state.promotions.push_back(
+    {wish, now.epoch, self->clock().now() + promotion_limit, promise, pins});
+  state.balance.schedule.note_promotion(wish.broker, self->clock().now());
   self->send(master->second.keeper, hand_over{now.epoch, wish.member});
   return promise;
 }
@@ -283,6 +291,7 @@ caf::result<reign> force(controller_pointer self, const force_master& wish) {
   if (state.led_term == 0) return not_leading(state);
   const auto now = self->clock().now();
   if (auto refused = state.course->force(wish.broker, wish.member, now)) return refused;
+  state.balance.schedule.note_promotion(wish.broker, now);
   log::warn("master-forced", "an operator makes replica ", wish.member, " the master of ",
             wish.broker);
   const auto* former = state.agreed.find(wish.broker);
@@ -423,7 +432,10 @@ controller_actor(controller_pointer self, const controller_config& config, contr
     },
     [=](const change_replica_set& request) { return change(self, request); },
     [=](const list_replicas&) { return list(self); },
-    [=](const promote_member& wish) { return promote(self, wish); },
+    [=](const promote_member& wish) { return promote(self, wish, true); },
+    [=](const switch_master& request) {
+      return promote(self, {request.broker, request.successor}, false);
+    },
     [=](const force_master& wish) { return force(self, wish); },
     [=](const resign& wish) { return replace(self, wish); },
     [=](const controller_packet& packet) {
@@ -444,6 +456,7 @@ controller_actor(controller_pointer self, const controller_config& config, contr
       look_after(self);
       expire_promotions(self);
       begin_due_reigns(self);
+      balance_masters(self);
       log_problems(self);
     },
   };

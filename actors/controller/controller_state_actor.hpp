@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/controller/balance_schedule.hpp"
 #include "actors/controller/controller_actor.hpp"
 #include "actors/controller/controller_generation.hpp"
 #include "actors/controller/raft/raft_node.hpp"
@@ -16,7 +17,8 @@
 #include "messages/type_ids.hpp"
 
 // The inside of a controller. controller_actor.cpp elects masters, and controller_set_actor.cpp
-// talks to the other controllers and changes their set.
+// talks to the other controllers and changes their set. controller_balance_actor.cpp spreads the
+// masters over the machines.
 
 namespace cafmq::controlling {
 
@@ -42,6 +44,12 @@ struct controller_state {
     std::int64_t former_epoch = 0;
     time_point deadline;
     caf::typed_response_promise<reign> promise;
+    bool pins = true; ///< an operator has chosen the replica
+  };
+  struct balancing {
+    balance_schedule schedule;
+    bool is_reading = false; ///< the replicas' settings
+    bool has_failed = false; ///< at the last reading
   };
   using member_key = std::pair<broker_name, std::int64_t>;
 
@@ -53,6 +61,7 @@ struct controller_state {
   std::set<broker_name> recording; ///< their `replica_record` is being agreed on
   std::vector<std::string> logged_problems;
   report_tally tally;
+  balancing balance;
   time_point next_comparison{}; ///< of the tallies
   time_point next_transfer{};   ///< of the leadership; it holds up all proposals
 
@@ -91,6 +100,13 @@ void take_packet(controller_pointer self, const controller_packet& packet);
 void lose_peer(controller_state& state, const caf::actor_addr& who);
 /// A broker that reports hears now and then who the controllers are, once that has changed.
 void tell_generation(controller_pointer self, const report_member& report);
+
+/// Whether this controller leads, has balanceMasters, and knows several broker names.
+bool is_balancing(const controller_state& state);
+/// An operator has chosen the replica that is the master already.
+caf::result<reign> pin(controller_pointer self, const reign& current);
+/// Call it with each tick.
+void balance_masters(controller_pointer self);
 
 controller_set describe_set(const controller_state& state);
 caf::result<controller_set> change_set(controller_pointer self, const change_controllers& wish);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <iterator>
-#include <set>
 #include <utility>
 
 #include "actors/controller/raft/raft_codec.hpp"
@@ -19,14 +18,24 @@ namespace {
 //   wait for all of them, which is safe.
 // - A `replica_record` is a command that they ignore. In a snapshot it is a reign of epoch 0, which
 //   they overwrite with the real one that follows.
-// - A forced election has the revision `forced_mark` in its command, where they ignore the
-// revision.
-//   In a snapshot, a further reign of epoch 0 has that revision, and precedes the `replica_record`.
+// - The flags of a reign are a negative revision in its command, where they ignore the revision. In
+//   a snapshot, a further reign of epoch 0 has that revision, and precedes the `replica_record`.
+// - They ignore `pin_master`. Release 1.3 does so, too, and also ignores the flags.
 
 constexpr std::uint64_t element_bytes_min = 16;
 constexpr std::string_view quorum_mark = "/quorum=";
-constexpr std::int64_t forced_mark = -1;
-enum command_kind : std::uint8_t { begins, changes, forgets, records };
+constexpr std::int64_t forced_flag = 1, pinned_flag = 2;
+enum command_kind : std::uint8_t { begins, changes, forgets, records, pins_master };
+
+std::int64_t flags_of(const registered_reign& one) {
+  return (one.is_forced ? forced_flag : 0) | (one.is_pinned ? pinned_flag : 0);
+}
+
+void read_flags(std::int64_t revision, registered_reign& to) {
+  const auto flags = -std::clamp<std::int64_t>(revision, -INT64_MAX, 0);
+  to.is_forced = (flags & forced_flag) != 0;
+  to.is_pinned = (flags & pinned_flag) != 0;
+}
 
 void add_members(field_writer& to, const std::vector<std::int64_t>& members,
                  const std::vector<std::string>& copy_ids, std::int32_t quorum) {
@@ -123,7 +132,7 @@ std::string write_command(const reign_command& command) {
     out.add(begin->former_epoch);
     out.add(begin->former_revision);
     auto next = begin->next;
-    if (next.is_forced) next.reign.revision = forced_mark;
+    next.reign.revision = -flags_of(next);
     add_reign(out, next);
   } else if (const auto* retired = std::get_if<forget_reign>(&command)) {
     out.add(std::uint64_t{forgets});
@@ -131,6 +140,10 @@ std::string write_command(const reign_command& command) {
   } else if (const auto* record = std::get_if<replica_record>(&command)) {
     out.add(std::uint64_t{records});
     add_record(out, *record);
+  } else if (const auto* pin = std::get_if<pin_master>(&command)) {
+    out.add(std::uint64_t{pins_master});
+    out.add(pin->broker.value);
+    out.add(pin->epoch);
   } else {
     const auto* set = std::get_if<change_replica_set>(&command);
     const auto& change = set != nullptr ? set->change : std::get<change_in_sync>(command);
@@ -146,7 +159,7 @@ std::string write_command(const reign_command& command) {
 std::string reign_register::apply(std::string_view command) {
   field_reader in{command};
   bool is_done = false;
-  if (const auto kind = in.number_in(begins, records); kind == forgets) {
+  if (const auto kind = in.number_in(begins, pins_master); kind == forgets) {
     const broker_name retired{in.text()};
     is_done = in.is_done() && reigns_.erase(retired) > 0;
     if (is_done) replicas_.erase(retired);
@@ -155,12 +168,17 @@ std::string reign_register::apply(std::string_view command) {
     begin.former_epoch = in.signed_number();
     begin.former_revision = in.signed_number();
     begin.next = read_reign(in);
-    begin.next.is_forced = begin.next.reign.revision == forced_mark;
+    read_flags(begin.next.reign.revision, begin.next);
     is_done = in.is_done() && carry_out(std::move(begin));
   } else if (kind == records) {
     const auto record = record_in(read_reign(in));
     is_done = in.is_done() && reigns_.contains(record.broker);
     if (is_done) replicas_[record.broker] = record;
+  } else if (kind == pins_master) {
+    const auto found = reigns_.find(broker_name{in.text()});
+    const auto epoch = in.signed_number();
+    is_done = in.is_done() && found != reigns_.end() && found->second.reign.epoch == epoch;
+    if (is_done) found->second.is_pinned = true;
   } else {
     change_in_sync change;
     change.broker.value = in.text();
@@ -180,6 +198,8 @@ bool reign_register::carry_out(begin_reign command) {
   if (epoch != command.former_epoch || revision != command.former_revision) return false;
   if (next.reign.epoch <= epoch || !is_sound(next.reign.master, next.reign.in_sync)) return false;
   next.reign.revision = revision + 1;
+  if (former != nullptr && former->reign.master == next.reign.master)
+    next.is_pinned |= former->is_pinned;
   next.former_members = former_members(former, next.reign.in_sync);
   reigns_.insert_or_assign(next.reign.broker, std::move(next));
   return true;
@@ -212,10 +232,10 @@ replica_record reign_register::replicas_of(const broker_name& broker) const {
 std::string reign_register::image() const {
   std::vector<registered_reign> marks;
   for (const auto& [broker, one] : reigns_) {
-    if (!one.is_forced) continue;
+    if (flags_of(one) == 0) continue;
     auto& mark = marks.emplace_back().reign;
     mark.broker = broker;
-    mark.revision = forced_mark;
+    mark.revision = -flags_of(one);
   }
   field_writer out;
   out.add(std::uint64_t{marks.size() + replicas_.size() + reigns_.size()});
@@ -231,12 +251,12 @@ std::string reign_register::image() const {
 bool reign_register::restore(std::string_view image) {
   field_reader in{image};
   reign_register read;
-  std::set<broker_name> forced;
+  std::map<broker_name, std::int64_t> marks;
   for (auto count = in.count(element_bytes_min); count > 0; --count) {
     auto one = read_reign(in);
-    one.is_forced = forced.contains(one.reign.broker);
-    if (one.reign.revision == forced_mark)
-      forced.insert(one.reign.broker);
+    read_flags(marks[one.reign.broker], one);
+    if (one.reign.revision < 0)
+      marks[one.reign.broker] = one.reign.revision;
     else if (one.reign.epoch == 0)
       read.replicas_[one.reign.broker] = record_in(one);
     else

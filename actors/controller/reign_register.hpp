@@ -24,6 +24,8 @@ struct registered_reign {
   std::vector<std::int64_t> former_members{};
   std::int32_t quorum = 0; ///< as in `replica_set`
   bool is_forced = false;  ///< by an operator, so replicas may discard what its master lacks
+  /// An operator has chosen this master, so balancing leaves it. Its later reigns inherit that.
+  bool is_pinned = false;
 
   bool operator==(const registered_reign&) const = default;
 };
@@ -49,8 +51,14 @@ struct begin_reign {
   bool operator==(const begin_reign&) const = default;
 };
 
-using reign_command =
-  std::variant<begin_reign, change_in_sync, forget_reign, replica_record, change_replica_set>;
+/// Sets `is_pinned`, if the reign still has this epoch.
+struct pin_master {
+  broker_name broker;
+  std::int64_t epoch = 0;
+};
+
+using reign_command = std::variant<begin_reign, change_in_sync, forget_reign, replica_record,
+                                   change_replica_set, pin_master>;
 
 std::string write_command(const reign_command& command);
 

@@ -79,6 +79,10 @@ std::string change_text(const promote_member& request) {
   return "promote replica " + std::to_string(request.member) + " of broker " + request.broker.value;
 }
 
+std::string change_text(const switch_master& request) {
+  return change_text(promote_member{request.broker, request.successor});
+}
+
 std::string change_text(const admit_writers& request) {
   return (request.may_write ? "restore" : "revoke")
          + (" the write permission of broker " + request.broker.value);

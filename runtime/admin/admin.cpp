@@ -160,7 +160,16 @@ result<std::vector<broker_replicas>> admin::replicas(const std::string& leader) 
   });
 }
 result<promotion> admin::promote(const broker_name& broker, std::int64_t member) {
-  return result_of([&] { return administration::promote(*cluster_, broker, member); });
+  return result_of([&] {
+    return administration::promote(*cluster_, broker, member, administration::promoted_for::choice);
+  });
+}
+
+result<promotion> admin::switch_over(const broker_name& broker, std::int64_t member) {
+  return result_of([&] {
+    return administration::promote(*cluster_, broker, member,
+                                   administration::promoted_for::restart);
+  });
 }
 
 result<promotion> admin::force_promote(const broker_name& broker, std::int64_t member,

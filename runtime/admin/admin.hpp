@@ -89,6 +89,9 @@ public:
   /// lost. Failures: invalid_parameter, when no controllers decide, or the member has not all
   /// messages yet; broker_not_exist; request_timeout, when no controller leads.
   result<promotion> promote(const broker_name& broker, std::int64_t member);
+  /// As `promote`, before the master is restarted. With controller.balanceMasters, `promote` pins
+  /// the new master, and this does not.
+  result<promotion> switch_over(const broker_name& broker, std::int64_t member);
   /// Makes a replica the master although it may lack messages, where the cluster cannot know which
   /// one has all. The others set aside what it lacks. `address`: of a replica that no name server
   /// lists, because it has no role yet. Failures: as `promote`.

@@ -61,6 +61,7 @@ bool leads(const cluster_questions& cluster, const broker_handle& broker) {
 struct leading_controller {
   controller_handle handle;
   controller_status status;
+  capability_set capabilities;
 };
 
 leading_controller leader_of(const cluster_questions& cluster,
@@ -70,7 +71,8 @@ leading_controller leader_of(const cluster_questions& cluster,
       cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
     if (!link) continue;
     auto status = cluster.ask<controller_status>(link->handle, get_controller_status{});
-    if (status && status->leader == status->id) return {link->handle, std::move(*status)};
+    if (status && status->leader == status->id)
+      return {link->handle, std::move(*status), link->capabilities};
   }
   refuse(errc::request_timeout,
          "the controllers have no leader, so the master cannot be changed; a majority of the "
@@ -132,6 +134,20 @@ reign change_master(const cluster_questions& cluster, const Handle& controller,
                    [&](caf::error& why) { answer = std::move(why); });
   if (!answer) refuse(answer.error());
   return std::move(*answer);
+}
+
+/// Controllers of earlier releases know only `promote_member`, and pin nothing.
+reign switch_for_restart(const cluster_questions& cluster, const leading_controller& controller,
+                         const switch_master& wanted, change_watch& watch) {
+  try {
+    if (cluster.may_send(controller, capability::balancing))
+      return change_master(cluster, caf::actor_cast<whole_controller_handle>(controller.handle),
+                           wanted, watch);
+  } catch (const refused& one) {
+    if (one.why.code != errc::not_supported) throw;
+  }
+  return change_master(cluster, controller.handle, promote_member{wanted.broker, wanted.successor},
+                       watch);
 }
 
 std::vector<member_report>::const_iterator find_member(const std::vector<member_report>& members,
@@ -378,7 +394,8 @@ std::vector<controller_report> controllers(const cluster_questions& cluster,
   return found;
 }
 
-promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member) {
+promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member,
+                  promoted_for reason) {
   const auto members = members_of(cluster, name);
   const auto& addresses = members.front().status.controllers;
   if (addresses.empty())
@@ -393,12 +410,19 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
     members, broker_duty::leading, [](const auto& one) { return one.status.replication.duty; });
   const auto& reigns = controller.status.reigns;
   const auto current = std::ranges::find(reigns, name, &reign::broker);
-  if (former == successor && current != reigns.end() && current->master == member)
+  if (former == successor && current != reigns.end() && current->master == member) {
+    if (reason == promoted_for::choice)
+      if (const auto pinned = cluster.ask<reign>(controller.handle, promote_member{name, member});
+          !pinned)
+        refuse(pinned.error());
     return {*current, {}, true};
+  }
   const auto to = link_to(cluster, successor->broker);
   change_watch watch{cluster,
                      former == members.end() ? broker_handle{} : link_to(cluster, former->broker)};
-  auto now = change_master(cluster, controller.handle, promote_member{name, member}, watch);
+  auto now = reason == promoted_for::restart
+               ? switch_for_restart(cluster, controller, {name, member}, watch)
+               : change_master(cluster, controller.handle, promote_member{name, member}, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, false};
 }

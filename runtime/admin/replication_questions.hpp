@@ -8,10 +8,13 @@
 
 namespace cafmq::administration {
 
+enum class promoted_for : std::uint8_t { choice, restart };
+
 /// As `admin` declares them; these throw `refused`.
 std::vector<controller_report> controllers(const cluster_questions& cluster,
                                            const std::vector<std::string>& addresses);
-promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member);
+promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member,
+                  promoted_for reason);
 promotion force_promote(const cluster_questions& cluster, const broker_name& name,
                         std::int64_t member, const std::string& address);
 done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker);

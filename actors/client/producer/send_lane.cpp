@@ -32,7 +32,8 @@ void send_lane::add(outgoing send, std::span<const std::uint8_t> records) {
 bool send_lane::holds_late(std::chrono::steady_clock::time_point now) {
   for (auto& batch : waiting_) {
     if (batch.earliest_deadline > now) continue;
-    batch.earliest_deadline = std::ranges::min_element(batch.sends, {}, &outgoing::deadline)->deadline;
+    batch.earliest_deadline =
+      std::ranges::min_element(batch.sends, {}, &outgoing::deadline)->deadline;
     if (batch.earliest_deadline <= now) return true;
   }
   return false;

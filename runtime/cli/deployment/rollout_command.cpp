@@ -234,7 +234,8 @@ private:
       if (is_master(*own)) {
         const auto* next = successor_of(site, broker);
         if (next == nullptr) return "no slave can take over";
-        const auto moved = cluster().promote(own->broker.name, next->status->replication.member);
+        const auto moved =
+          cluster().switch_over(own->broker.name, next->status->replication.member);
         return moved ? "its clients move to the new master at " + next->broker.address
                      : moved.sentence();
       }

@@ -163,7 +163,7 @@ void hand_over(admin& cluster, const found_broker& member) {
   const auto current = reign_of(cluster, member);
   if (!current) return;
   for (const auto successor : current->in_sync)
-    if (successor != current->master && cluster.promote(member.broker.name, successor)) return;
+    if (successor != current->master && cluster.switch_over(member.broker.name, successor)) return;
 }
 
 void release_clients(const local_cluster& of, const std::string& address) {

@@ -68,4 +68,28 @@ TEST_CASE("reign_register: an image is the whole table, and damage is refused") 
   CHECK(agreed.apply(write_command(first()).substr(0, 30)).empty());
 }
 
+TEST_CASE("reign_register: a pin is in the image, and lasts until another replica is the master") {
+  reign_register agreed;
+  auto next = first();
+  SUBCASE("with the election") {
+    next.next.is_pinned = true;
+    REQUIRE(apply(agreed, next));
+  }
+  SUBCASE("afterwards") {
+    CHECK_FALSE(apply(agreed, pin_master{name, 1}));
+    REQUIRE(apply(agreed, next));
+    CHECK_FALSE(apply(agreed, pin_master{name, 2}));
+    CHECK_FALSE(agreed.find(name)->is_pinned);
+    REQUIRE(apply(agreed, pin_master{name, 1}));
+  }
+  CHECK(agreed.find(name)->reign.revision == 1); // as at controllers that ignore pins
+  reign_register restored;
+  REQUIRE(restored.restore(agreed.image()));
+  CHECK_FALSE(restored.find(name)->is_forced);
+  REQUIRE(apply(restored, begin_reign{1, 1, {{name, 2, 1, "a:1", {1}, 0}, {"disk 1"}, "", true}}));
+  CHECK(restored.find(name)->is_pinned);
+  REQUIRE(apply(restored, begin_reign{2, 2, {{name, 3, 2, "b:1", {2}, 0}, {"disk 2"}, "", true}}));
+  CHECK_FALSE(restored.find(name)->is_pinned);
+}
+
 } // namespace reign_register_test

@@ -199,6 +199,7 @@ row row_of(const Request& x) {
 row row_of(const access_request&) {
   return native(access_request{3'005}, {on_cluster(may_update)});
 }
+row row_of(const switch_master& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const change_settings& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const configure_group&) {
