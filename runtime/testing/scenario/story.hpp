@@ -290,6 +290,8 @@ struct story {
   std::vector<std::string> standby_name_servers{standby_name_server};
   std::vector<std::string> standby_controllers{standby_controller};
 
+  bool balances_masters = false; ///< all controllers have balanceMasters
+
   bool operator==(const story&) const = default;
 };
 

@@ -54,6 +54,7 @@ public:
         && !of_.has_route_push)
       fault("proxies", "need a single broker name, because clients without routePush name no "
                        "broker in their requests");
+    if (of_.balances_masters && of_.controllers == 0) fault("balanceMasters", "needs controllers");
     if (of_.pause_max && (!of_.is_strict || !has_strict_cluster(of_)))
       fault("pauseAtMost", "needs a strict scenario with three name servers and three controllers");
     else if (of_.is_strict && !has_strict_cluster(of_))

@@ -288,10 +288,12 @@ private:
     if (folder.empty()) fault(line, "cluster", "must name a folder");
     folder = (directory() / folder).lexically_normal();
     const bool uses_proxies = story_.proxies;
+    const bool balances = story_.balances_masters;
     if (faults_.size() == faults_before)
       for (auto& found : read_cluster_folder(folder, story_))
         faults_.push_back({line, std::move(found)});
     if (top.find("proxies")) story_.proxies = uses_proxies;
+    if (top.find("balanceMasters")) story_.balances_masters = balances;
     lacks_part_ |= faults_.size() > faults_before;
   }
 

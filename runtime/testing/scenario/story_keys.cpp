@@ -34,7 +34,7 @@ bool is_setting(std::string_view key) {
     "brokerName", "brokerClusterName", "brokerId", "brokerIP1", "brokerIP2", "bindAddress",
     "listenPort", "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
-    "siteName", "otherSiteNamesrvAddr",
+    "machineName", "siteName", "otherSiteNamesrvAddr",
     // The first replica of each broker name starts alone, so that it becomes the master.
     "initialReplicas", "awaitOtherSite",
     // Scenarios have no second port, and the keys `users` and `tls` set the others.
@@ -50,6 +50,7 @@ std::vector<story_key> keys_of(story& of) {
           {"cluster", &of.cluster_folder},
           {"nameServers", &of.name_servers},
           {"controllers", &of.controllers, optional, 0, controllers_max},
+          {"balanceMasters", &of.balances_masters},
           {"proxies", &of.proxies},
           {"strict", &of.is_strict},
           {"users", &of.has_users},

@@ -220,6 +220,7 @@ std::string write_story(const story& what) {
          what.name_servers);
   if (!has_folder) file.add("brokers", brokers.lines());
   add_if(!has_folder && what.controllers != 0, "controllers", what.controllers);
+  add_if(has_folder || what.balances_masters, "balanceMasters", what.balances_masters);
   add_if(has_folder || what.proxies, "proxies", what.proxies);
   add_if(what.has_health_checks != usually_checks_health(what), "healthChecks",
          what.has_health_checks);

@@ -28,7 +28,7 @@ bool is_taken_over(const config_field& field) {
                                         "userByteQuota"};
   constexpr std::string_view replaced[] = {"trustedNetwork", "tlsServerMode", "clusterTlsMode",
                                            "logLevel",       "logFormat",     "controllerId",
-                                           "controllerJoin"};
+                                           "controllerJoin", "balanceMasters"};
   if (field.kind == field_kind::text || field.kind == field_kind::addresses)
     return std::ranges::count(texts, field.key) > 0;
   return is_setting(field.key) && !field.key.ends_with("Port")
@@ -137,6 +137,7 @@ private:
     for (const auto* field : changed_fields(file.values, {}, {"node", section}))
       scenario_.other_settings[process].push_back(field->path() + "="
                                                   + cafmq::to_text(field->get(file.values)));
+    scenario_.balances_masters |= file.values.controller.balance_masters;
     if (!file.machine.empty()) scenario_.machines[file.machine].push_back(process);
   }
 

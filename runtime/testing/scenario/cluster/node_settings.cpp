@@ -6,6 +6,7 @@
 #include "config/config_reader.hpp"
 #include "config/field_table.hpp"
 #include "messages/errors.hpp"
+#include "runtime/testing/scenario/step_targets.hpp"
 
 namespace cafmq::scenario {
 
@@ -46,6 +47,7 @@ caf::expected<settings> node_settings::of(const std::string& node) const {
   defaults.sections = {"node"};
   defaults.sections.emplace(
     std::ranges::count(all_name_servers(scenario_), node) > 0 ? "namesrv" : "controller");
+  if (defaults.has("controller")) defaults.controller.balance_masters = scenario_.balances_masters;
   return configured(std::move(defaults), node, given);
 }
 
@@ -71,6 +73,9 @@ caf::expected<settings> node_settings::of_broker(const broker_role& broker,
   auto& config = values->broker;
   config.acl_enable = scenario_.has_users;
   config.broker_name = broker_name_of(broker);
+  if (scenario_.balances_masters) // a scenario's addresses do not tell its machines apart
+    for (const auto& [machine, nodes] : machines_of(scenario_))
+      if (std::ranges::count(nodes, broker.name) > 0) config.machine_name = machine;
   const auto replicas = members_of(scenario_, config.broker_name);
   config.broker_id = std::ranges::find(replicas, &broker) - replicas.begin();
   if (uses_controllers(broker.name))
