@@ -96,6 +96,10 @@ class Chart(unittest.TestCase):
         broker = configuration(objects, "broker")["broker"]
         self.assertEqual((broker["brokerRole"], broker["minInSyncReplicas"], broker["autoCreateTopicEnable"]), ("SYNC_MASTER", 2, False))
         self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], 3)
+        self.assertTrue(configuration(objects, "name-server")["controller"]["balanceMasters"])
+        container = pod(objects, "broker-a")["spec"]["containers"][0]
+        self.assertIn(" --set broker.machineName=$NODE_NAME", container["args"][0])
+        self.assertIn({"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}, container["env"])
         for name in ("broker-a", "name-server"):
             self.assertEqual(objects[f"StatefulSet/cafmq-{name}"]["spec"]["replicas"], 3)
             rules = pod(objects, name)["spec"]["affinity"]["podAntiAffinity"]

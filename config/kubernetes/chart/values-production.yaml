@@ -1,5 +1,8 @@
 # The recommended cluster: each acknowledged message is on two machines, and any one machine can fail.
 requireSeparateMachines: true
+nameServers:
+  settings:
+    controller: {balanceMasters: true}
 brokers:
   replicas: 3
   settings:

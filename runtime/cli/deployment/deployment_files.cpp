@@ -128,7 +128,10 @@ std::string node_text(const cluster_layout& layout, const layout_machine& machin
     file["broker"].emplace("minInSyncReplicas", 2);
     file["broker"].emplace("autoCreateTopicEnable", false);
   }
-  if (file.contains("controller")) file["controller"].emplace("initialReplicas", 3);
+  if (file.contains("controller")) {
+    file["controller"].emplace("initialReplicas", 3);
+    file["controller"].emplace("balanceMasters", true);
+  }
   file["console"].emplace("useTLS", true);
   return file.dump(2) + "\n";
 }

@@ -2,6 +2,7 @@
 {{- if gt $needed (int .Values.brokers.replicas) }}
 {{- fail (printf "brokers.replicas must be at least minInSyncReplicas, which is %d: the brokers would refuse all sends" $needed) }}
 {{- end }}
+{{- $balances := dig "controller" "balanceMasters" false .Values.nameServers.settings }}
 {{- range $broker := .Values.brokers.names }}
 {{- $pods := dict "name" (print "cafmq-" $broker) "component" "broker" "values" $.Values "role" $.Values.brokers
       "configuration" (include "cafmq.brokerJson" $.Values) }}
@@ -41,6 +42,9 @@ spec:
               --set broker.brokerName={{ $broker }}
               --set broker.brokerId=$((${POD_NAME##*-} + 1))
               --set broker.brokerIP1=$POD_IP
+          {{- if $balances }}
+              --set broker.machineName=$NODE_NAME
+          {{- end }}
           {{- if $.Values.authentication.enabled }}
               <<<"${text/FROM_SECRET/"admin:$password"}"
           {{- end }}
@@ -48,6 +52,9 @@ spec:
             - {name: CAFMQ_CONFIG, value: /etc/cafmq/operator.json}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            {{- if $balances }}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- end }}
             {{- include "cafmq.entries" $pods.role.env | indent 12 }}
           ports:
             - {name: broker, containerPort: 10911}
