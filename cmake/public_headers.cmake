@@ -49,6 +49,13 @@ set(moved_headers
   actors/support/ports.hpp=actors/ports.hpp
   runtime/metrics/node_figures.hpp=runtime/node_figures.hpp)
 
+# Programs may rely on what a released header included. So its copy still includes what CafMQ itself no longer needs there:
+# "header=included header".
+set(released_includes
+  messages/client.hpp=messages/handles.hpp
+  messages/codec/metadata_json.hpp=messages/sites.hpp
+  runtime/client/actor_client.hpp=messages/type_ids.hpp)
+
 # The name of `header`, a path in this repository, for programs.
 function(cafmq_public_name header result)
   if(header IN_LIST public_headers)
@@ -83,6 +90,11 @@ function(cafmq_write_public_headers into)
     list(POP_FRONT waiting header)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/${header}")
     file(READ "${PROJECT_SOURCE_DIR}/${header}" text)
+    foreach(pair IN LISTS released_includes)
+      if(pair MATCHES "^${header}=(.+)")
+        string(APPEND text "\n#include \"${CMAKE_MATCH_1}\"\n")
+      endif()
+    endforeach()
     string(REGEX MATCHALL "#include \"[^\"]+\"" includes "${text}")
     foreach(include IN LISTS includes)
       string(REGEX REPLACE "#include \"(.+)\"" "\\1" included "${include}")

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "messages/capabilities.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

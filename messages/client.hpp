@@ -6,7 +6,9 @@
 
 #include "messages/capabilities.hpp"
 #include "messages/errors.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/controller.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "messages/admin.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

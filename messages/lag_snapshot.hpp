@@ -4,7 +4,8 @@
 #include <memory>
 #include <vector>
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
+#include "messages/lag.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

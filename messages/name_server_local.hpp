@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/name_server.hpp"
 
 // What the sessions of the remoting protocol ask their name server beyond the native protocol.
 // These messages stay in the process.

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

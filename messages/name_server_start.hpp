@@ -1,6 +1,6 @@
 #pragma once
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

@@ -5,6 +5,7 @@
 #include <caf/type_erased_tuple.hpp>
 
 #include "messages/message_list.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
 

@@ -10,8 +10,8 @@
 
 #include "actors/support/request_actor.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/groups.hpp"
 
 namespace cafmq {
 

@@ -4,6 +4,7 @@
 
 #include "actors/support/countdown.hpp"
 #include "messages/errors.hpp"
+#include "messages/group_flow.hpp"
 
 namespace cafmq {
 

@@ -7,6 +7,9 @@
 #include <vector>
 
 #include "actors/broker/broker_context_actor.hpp"
+#include "messages/client.hpp"
+#include "messages/handles/name_server.hpp"
+#include "messages/ordering.hpp"
 
 namespace cafmq {
 

@@ -8,7 +8,6 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
 #include "messages/message_list.hpp"
 
 namespace cafmq {

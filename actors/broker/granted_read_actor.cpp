@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/rules/read_policy.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 // What a broker asks of its own groups and queues, to keep an order between them.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/rules/lag_tracker.hpp"
+#include "messages/handles/groups.hpp"
 #include "messages/lag_snapshot.hpp"
 
 // Between the lag monitor of a broker and its sources.

@@ -1,7 +1,8 @@
 #pragma once
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq {
 

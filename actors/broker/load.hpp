@@ -14,9 +14,10 @@
 #include "actors/support/site_forwarding.hpp"
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
-#include "messages/sites.hpp"
 
 namespace cafmq {
+
+struct site_replica;
 
 /// How the log is. It reports regularly, so that metrics and probes need not ask it.
 struct log_report {
@@ -72,8 +73,8 @@ struct broker_counters {
   /// Learners may copy what is confirmed, or the whole log of a master that has handed over.
   std::atomic<bool> is_master{false};
   std::atomic<bool> has_handed_over{false};
-  /// This replica if it is a learner, and the learners of the other site. Empty without either.
-  report_board<std::vector<site_replica>> learners;
+  /// This replica if it is a learner, and the learners of the other site. It may be null.
+  report_board<std::shared_ptr<const std::vector<site_replica>>> learners;
   std::atomic<bool> is_learner{false};
   /// The log position up to which the standby site has a copy; -1: none is waited for.
   std::atomic<std::int64_t> standby_end{-1};

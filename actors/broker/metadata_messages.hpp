@@ -8,7 +8,7 @@
 
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

@@ -5,8 +5,9 @@
 #include "config/settings.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/gateway_requests.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq {
 

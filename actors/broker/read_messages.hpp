@@ -5,7 +5,8 @@
 
 #include "actors/broker/group_messages.hpp"
 #include "actors/rules/read_policy.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/groups.hpp"
+#include "messages/handles/store.hpp"
 #include "messages/lite.hpp"
 #include "messages/message_carrier.hpp"
 

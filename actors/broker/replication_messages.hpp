@@ -1,7 +1,7 @@
 #pragma once
 
 #include "messages/copying.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "messages/codec/metadata_records.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "messages/message_carrier.hpp"
-#include "messages/sites.hpp"
+#include "messages/site_role.hpp"
 
 namespace cafmq {
 

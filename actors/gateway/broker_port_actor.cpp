@@ -15,7 +15,9 @@
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "messages/names.hpp"
+#include "messages/operations.hpp"
 #include "messages/transaction_checks.hpp"
 
 namespace cafmq::gateway {

@@ -21,8 +21,10 @@
 #include "messages/client.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/gateway_requests.hpp"
-#include "messages/lag_snapshot.hpp"
-#include "messages/type_ids.hpp"
+
+namespace cafmq {
+struct lag_snapshot;
+} // namespace cafmq
 
 namespace cafmq::gateway {
 

@@ -4,7 +4,6 @@
 #include "actors/support/site_forwarding.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
 
 namespace caf {
 class actor_system;

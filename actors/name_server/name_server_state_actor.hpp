@@ -18,11 +18,11 @@
 #include "actors/support/site_forwarding.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/client.hpp"
+#include "messages/client_addresses.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/name_server_local.hpp"
 #include "messages/name_server_readiness.hpp"
 #include "messages/name_server_start.hpp"
-#include "messages/type_ids.hpp"
 
 // The inside of the name server actor. name_server_actor.cpp has registrations and routes, and
 // readiness_actor.cpp the probes.

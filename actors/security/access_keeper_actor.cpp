@@ -17,7 +17,6 @@
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

@@ -10,7 +10,6 @@
 #include "actors/security/user_store.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/errors.hpp"
-#include "messages/handles.hpp"
 
 namespace cafmq::gateway {
 

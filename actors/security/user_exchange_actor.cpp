@@ -9,7 +9,6 @@
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/remoting/codes.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

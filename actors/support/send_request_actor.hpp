@@ -4,7 +4,8 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/capabilities.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/ordering.hpp"
 
 namespace cafmq {
 

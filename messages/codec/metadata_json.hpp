@@ -11,7 +11,7 @@
 #include "messages/groups.hpp"
 #include "messages/ids.hpp"
 #include "messages/replication.hpp"
-#include "messages/sites.hpp"
+#include "messages/site_role.hpp"
 #include "messages/topic.hpp"
 
 namespace cafmq {

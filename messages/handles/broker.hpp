@@ -27,10 +27,6 @@ using ordering_handle = typed_handle<send_receipt(send_ordered), layout_report(g
 /// A broker with `capability::group_flow`.
 using group_flow_handle = typed_handle<lane_report(describe_lanes), group_demand(get_group_demand)>;
 
-/// A broker with `capability::lag_reports`.
-using lag_report_handle =
-  typed_handle<encoded_lag_report(get_lag), offsets_committed(remove_group_topic)>;
-
 /// A broker with `capability::scheduled_listing`.
 using scheduled_handle = typed_handle<scheduled_page(list_scheduled)>;
 

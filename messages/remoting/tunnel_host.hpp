@@ -2,8 +2,9 @@
 
 #include <string>
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/replication.hpp"
 #include "messages/tunnel.hpp"
 
 namespace cafmq {

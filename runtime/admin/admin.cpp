@@ -9,7 +9,6 @@
 #include "actors/rules/site_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/topic_retention.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"

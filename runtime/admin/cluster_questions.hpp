@@ -10,7 +10,6 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/client/client_core.hpp"
 

@@ -6,7 +6,6 @@
 #include "actors/rules/drain_rules.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/cluster_changes.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {

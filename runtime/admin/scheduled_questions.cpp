@@ -4,6 +4,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
+#include "messages/scheduled.hpp"
 #include "runtime/admin/message_questions.hpp"
 
 namespace cafmq::administration {

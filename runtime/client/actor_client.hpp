@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "actors/client/producer/message_producer.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/client_callbacks.hpp"
 #include "runtime/client/client_settings.hpp"
 #include "runtime/client/message_listener.hpp"

@@ -4,7 +4,6 @@
 #include <chrono>
 
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/client_core.hpp"
 
 namespace cafmq {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "actors/client/consumer/consumer_actor.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/blocking_request.hpp"
 #include "runtime/client/consumed_queue_state.hpp"
 

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

@@ -12,7 +12,6 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/delay.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/client_spawning.hpp"
 #include "runtime/client/listener_calls_actor.hpp"
 

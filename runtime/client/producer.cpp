@@ -9,7 +9,6 @@
 
 #include "actors/client/producer/open_requests.hpp"
 #include "actors/support/log_redirection.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/blocking_request.hpp"
 #include "runtime/client/client_spawning.hpp"
 #include "runtime/client/message_trace.hpp"

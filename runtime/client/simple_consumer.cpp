@@ -8,7 +8,6 @@
 
 #include "actors/client/producer/message_encoder.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/client/blocking_request.hpp"
 #include "runtime/client/client_spawning.hpp"
 #include "runtime/client/message_trace.hpp"

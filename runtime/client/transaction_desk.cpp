@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/machine.hpp"
 
@@ -41,7 +41,7 @@ void figures_desk::count(broker_figures& found) const {
   found.messages_out = counted.messages_out;
   found.is_in_sync = counted.is_in_sync;
   found.is_learner = counted.is_learner;
-  found.learners = counted.learners.last();
+  if (const auto learners = counted.learners.last()) found.learners = *learners;
   found.work = counted.work();
   found.traffic = counted.topics.all();
   auto log = counted.log.last();

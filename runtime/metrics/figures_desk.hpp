@@ -7,7 +7,9 @@
 #include <optional>
 
 #include "actors/broker/load.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/controller.hpp"
+#include "messages/handles/name_server.hpp"
 #include "messages/lag_snapshot.hpp"
 #include "runtime/metrics/node_figures.hpp"
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/call_after_actor.hpp"
 
 namespace cafmq {

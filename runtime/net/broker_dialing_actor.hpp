@@ -7,6 +7,7 @@
 #include <string>
 
 #include "messages/client.hpp"
+#include "messages/client_addresses.hpp"
 
 namespace cafmq {
 

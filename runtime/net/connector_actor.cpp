@@ -17,7 +17,6 @@
 #include "actors/client/routing/connector_settings.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/advertised_requests.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/broker_dialing_actor.hpp"

@@ -19,7 +19,6 @@
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/frame.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/refusal_log.hpp"

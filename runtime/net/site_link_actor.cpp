@@ -13,7 +13,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/sites.hpp"
 #include "runtime/net/site_dial.hpp"
 
 namespace cafmq::site_link {

@@ -37,7 +37,6 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "config/tier_options.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/node/group_cuts.hpp"
 #include "runtime/node/store_opening.hpp"
 

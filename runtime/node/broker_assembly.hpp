@@ -23,7 +23,7 @@
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/replication.hpp"
 
 namespace cafmq {
 

@@ -22,7 +22,6 @@
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/text_checksum.hpp"
 #include "messages/gateway_requests.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/port_reservation.hpp"
 #include "runtime/net/publish.hpp"

@@ -9,7 +9,6 @@
 
 #include "config/settings.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
 
 namespace cafmq {
 

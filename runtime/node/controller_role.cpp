@@ -8,7 +8,6 @@
 
 #include "actors/controller/controller_actor.hpp"
 #include "actors/gateway/remoting/controller_session_actor.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/publish.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/system/actor_system.hpp"

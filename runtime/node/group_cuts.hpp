@@ -8,7 +8,7 @@
 #include "actors/broker/cut_table.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace cafmq {
 

@@ -15,7 +15,6 @@
 #include "actors/support/log.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/config_check.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/metrics/figures_desk.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/connector_actor.hpp"

@@ -5,7 +5,7 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::bit_flips_test {

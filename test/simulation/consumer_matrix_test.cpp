@@ -5,7 +5,8 @@
 #include <set>
 
 #include "actors/client/consumer/consumer_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/group_flow.hpp"
+#include "messages/operations.hpp"
 #include "runtime/testing/scenario/virtual/held_messages.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 #include "support/places.hpp"

@@ -9,9 +9,10 @@
 #include "messages/choosing_members.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/group_flow.hpp"
 #include "messages/lag_snapshot.hpp"
+#include "messages/lite.hpp"
 #include "messages/names.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 using namespace std::chrono_literals;

@@ -8,7 +8,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::live_testing {

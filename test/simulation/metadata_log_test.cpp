@@ -6,7 +6,7 @@
 
 #include "actors/broker/store/store_view.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::metadata_log_test {

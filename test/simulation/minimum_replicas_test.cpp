@@ -2,7 +2,6 @@
 
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::minimum_replicas_test {

@@ -5,6 +5,7 @@
 #include "actors/rules/queue_layout.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_type.hpp"
+#include "messages/operations.hpp"
 #include "support/producing_stage.hpp"
 
 using namespace std::chrono_literals;

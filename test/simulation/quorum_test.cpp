@@ -4,7 +4,8 @@
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
+#include "messages/replica_state.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::quorum_test {

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
+#include "messages/reachability.hpp"
 #include "messages/remoting/command.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/command.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/tunnel.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 

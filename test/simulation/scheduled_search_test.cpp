@@ -1,3 +1,4 @@
+#include "messages/scheduled.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::scheduled_search_test {

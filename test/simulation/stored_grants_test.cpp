@@ -2,7 +2,6 @@
 
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::stored_grants_test {

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/support/request_actor.hpp"
+#include "messages/group_flow.hpp"
 #include "support/producing_stage.hpp"
 
 using namespace std::chrono_literals;

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
-#include "messages/handles.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "actors/client/consumer/stored_records.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/handles/groups.hpp"
 #include "support/refusals.hpp"
 
 namespace cafmq::test {

@@ -8,7 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq::test {
 

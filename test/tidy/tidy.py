@@ -32,6 +32,7 @@ ALSO_ALLOWED = [
     ("actors/gateway/grpc/", "actors/gateway/remoting/client_link.hpp"),
     (("actors/broker/", "actors/controller/", "actors/security/"), "actors/broker/store/store_directory.hpp"),
 ]
+UMBRELLAS = ("messages/handles.hpp", "messages/type_ids.hpp", "messages/server_messages.hpp")
 SIMULATOR_USERS = ("runtime/testing/", "runtime/cli/")
 NOT_CODE = re.compile(r"""//[^\n]*|R"(\w*)\(.*?\)\1"|'\\?.'|"(?:[^"\\\n]|\\.)*" """.strip(), re.S)  # comments and literals
 
@@ -96,6 +97,8 @@ def faults_of(path):
             yield f"{path}: includes {include}: {layer} may not know {target}; move the declaration down or pass it in"
         if include in ("caf/all.hpp", "caf/io/all.hpp"):
             yield f"{path}: includes {include}, which costs seconds: include what is used"
+        if include in UMBRELLAS and layer in LAYERS and path not in UMBRELLAS and (include != UMBRELLAS[-1] or path.endswith(".hpp")):
+            yield f"{path}: includes {include}, so each message rebuilds it: include messages/handles/ROLE.hpp and the messages used"
         if include == "nlohmann/json.hpp" and path.endswith(".hpp") and layer in LAYERS:
             yield f"{path}: nlohmann/json.hpp in a header costs every includer two seconds: keep it in the .cpp"
         shell = re.search(r"_actor\.(hpp|cpp)$", path)

@@ -12,7 +12,6 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::clock_check {
 

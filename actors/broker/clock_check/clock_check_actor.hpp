@@ -9,7 +9,6 @@
 #include "actors/broker/second_clock.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace caf {

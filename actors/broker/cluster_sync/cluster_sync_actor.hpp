@@ -6,7 +6,7 @@
 #include "actors/broker/load.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace cafmq {
 

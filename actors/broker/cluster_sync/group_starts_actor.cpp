@@ -7,7 +7,7 @@
 #include "actors/rules/definition_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq::cluster_sync {
 

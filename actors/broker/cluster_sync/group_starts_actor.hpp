@@ -4,7 +4,8 @@
 #include <functional>
 #include <vector>
 
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/store.hpp"
 
 namespace cafmq::cluster_sync {
 

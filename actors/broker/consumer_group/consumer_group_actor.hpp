@@ -8,7 +8,8 @@
 #include "actors/broker/read_budget.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/groups.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -27,7 +27,6 @@
 #include "actors/support/rate_meter.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::consumers {
 

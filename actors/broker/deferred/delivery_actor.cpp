@@ -9,7 +9,6 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::delivering {
 

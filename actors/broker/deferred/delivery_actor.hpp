@@ -5,8 +5,9 @@
 
 #include "actors/broker/deferred/due_batches.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/storing.hpp"
 
 namespace caf {
 class event_based_actor;

@@ -18,7 +18,8 @@
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/replication.hpp"
+#include "messages/sites.hpp"
 
 namespace caf {
 class actor_system;

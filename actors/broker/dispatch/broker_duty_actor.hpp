@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/metadata_log.hpp"
 
 namespace cafmq::front_door {
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/reachability.hpp"
 
 namespace cafmq::front_door {
 

@@ -17,7 +17,6 @@
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/tunnel_host.hpp"
 #include "messages/transaction_checks.hpp"
-#include "messages/type_ids.hpp"
 
 // The inside of the broker actor. It holds several conversations, each with a desk of its own:
 //

@@ -10,7 +10,6 @@
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

@@ -4,7 +4,6 @@
 
 #include "actors/broker/lag_messages.hpp"
 #include "actors/broker/published_lanes.hpp"
-#include "messages/handles.hpp"
 
 namespace caf {
 class actor_system;

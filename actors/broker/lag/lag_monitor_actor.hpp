@@ -2,6 +2,7 @@
 
 #include "actors/broker/lag_messages.hpp"
 #include "actors/support/ports.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

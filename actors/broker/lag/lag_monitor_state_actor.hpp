@@ -7,7 +7,6 @@
 #include <map>
 
 #include "actors/broker/lag/lag_monitor_actor.hpp"
-#include "messages/type_ids.hpp"
 
 // The inside of the lag monitor. lag_monitor_actor.cpp serves observers and collects publications,
 // and lag_counting_actor.cpp turns those into lag.

@@ -13,7 +13,6 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::light_pulls {
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "actors/broker/store/store_view.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -7,7 +7,6 @@
 #include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
 
 namespace caf {
 class actor_system;

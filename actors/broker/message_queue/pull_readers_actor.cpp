@@ -7,7 +7,6 @@
 
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

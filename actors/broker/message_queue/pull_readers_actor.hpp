@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/broker/load.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -3,6 +3,7 @@
 #include "actors/broker/metadata_store/metadata_store_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/errors.hpp"
 
 // How the metadata gets to the disk: the log is synced, and then the files that are due are
 // written.

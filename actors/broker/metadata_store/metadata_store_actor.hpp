@@ -5,7 +5,7 @@
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/broker/metadata_store/metadata_history.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -20,7 +20,7 @@
 #include "actors/broker/retention_messages.hpp"
 #include "actors/broker/site_messages.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq::metadata_store {
 

@@ -14,7 +14,6 @@
 #include "config/planted_bug.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::producer_group {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/groups.hpp"
 
 namespace caf {
 class actor_system;

@@ -17,7 +17,6 @@
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::group_reading {
 

@@ -14,7 +14,8 @@
 #include "actors/broker/replication_messages.hpp"
 #include "actors/broker/site_messages.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/metadata_log.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq {
 

@@ -10,7 +10,6 @@
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::duty_keeping {
 

@@ -5,8 +5,9 @@
 #include <type_traits>
 
 #include "actors/support/request_actor.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/sites.hpp"
 
 namespace cafmq {
 

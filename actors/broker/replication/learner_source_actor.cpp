@@ -14,6 +14,7 @@
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/metadata_log.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/user_exchange.hpp"
 

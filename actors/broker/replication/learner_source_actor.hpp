@@ -5,7 +5,9 @@
 #include "actors/broker/load.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/store.hpp"
+#include "messages/sites.hpp"
 
 namespace caf {
 class actor_system;

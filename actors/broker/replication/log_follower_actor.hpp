@@ -4,7 +4,8 @@
 
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/replication.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

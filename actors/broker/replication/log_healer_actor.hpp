@@ -7,7 +7,7 @@
 
 #include "actors/broker/store/store_view.hpp"
 #include "messages/client.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor;

@@ -8,7 +8,8 @@
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/live_config.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/replication.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

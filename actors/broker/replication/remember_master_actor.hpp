@@ -5,7 +5,8 @@
 
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/handles.hpp"
+#include "messages/errors.hpp"
+#include "messages/handles/store.hpp"
 
 namespace cafmq {
 

@@ -142,7 +142,7 @@ void report(pointer self) {
     counters.standby_end = state.role.is_active ? copied_by(learners, state.role.generation).value
                            : state.learner && state.learner->has_followed() ? -1
                                                                             : 0;
-  counters.learners.post(std::move(learners));
+  counters.learners.post(std::make_shared<const std::vector<site_replica>>(std::move(learners)));
   if (state.learner) add_store_problems(counters.log.last().store, news.own.problem);
   if (!state.role.is_active)
     for (const auto& broker : state.directory->uncopied_names())

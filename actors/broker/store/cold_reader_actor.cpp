@@ -24,7 +24,6 @@
 #include "actors/support/thread_name.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

@@ -10,7 +10,7 @@
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

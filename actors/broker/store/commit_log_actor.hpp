@@ -11,7 +11,7 @@
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/store_config.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

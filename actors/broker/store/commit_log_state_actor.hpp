@@ -24,7 +24,7 @@
 #include "actors/broker/store/staged_copy.hpp"
 #include "actors/broker/store/topic_deleter_actor.hpp"
 #include "messages/gateway_requests.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/handles/replication.hpp"
 
 namespace cafmq::writing {
 /// To itself: retention has more to do. Sends that have arrived go first.

@@ -4,7 +4,6 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

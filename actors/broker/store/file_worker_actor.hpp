@@ -2,7 +2,7 @@
 
 #include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
 
 namespace cafmq {
 

@@ -9,7 +9,6 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/record_checksum.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

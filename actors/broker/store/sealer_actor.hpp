@@ -5,7 +5,7 @@
 #include "actors/broker/store/tier/tier_uploader.hpp"
 #include "actors/broker/write_lease.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/store.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {

@@ -13,7 +13,6 @@
 #include "actors/client/consumer/program_desk_actor.hpp"
 #include "actors/client/outage_watch.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 CAFMQ_LOCAL_MESSAGE(cafmq::consumed_parts)
 

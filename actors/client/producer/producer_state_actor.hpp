@@ -20,7 +20,6 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/send_request_actor.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 
 // The inside of a producer. producer_sends_actor.cpp has the sends of other actors;
 // producer_answers_actor.cpp what brokers ask it, and what consumers answer.

@@ -13,8 +13,9 @@
 #include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/access.hpp"
+#include "messages/handles/name_server.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::remote {
 

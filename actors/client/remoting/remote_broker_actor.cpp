@@ -12,6 +12,7 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/name_server.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/sender_software.hpp"

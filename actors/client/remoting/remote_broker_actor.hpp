@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/client/remoting/remote_line.hpp"
+#include "messages/handles/broker.hpp"
 
 namespace cafmq::remote {
 

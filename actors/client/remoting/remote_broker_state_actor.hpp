@@ -15,7 +15,7 @@
 #include "actors/client/remoting/remote_controller_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/handles/groups.hpp"
 
 namespace cafmq::remote {
 

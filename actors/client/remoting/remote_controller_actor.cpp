@@ -7,7 +7,6 @@
 #include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::remote {
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/client/remoting/remote_calls.hpp"
+#include "messages/handles/controller.hpp"
 
 namespace cafmq::remote {
 

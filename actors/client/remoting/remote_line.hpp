@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq::remote {
 

@@ -15,11 +15,12 @@
 #include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/client_addresses.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/proxy_fields.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::remote {
 

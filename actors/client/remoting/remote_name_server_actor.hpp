@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/client/remoting/remote_line.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq::remote {
 

@@ -12,6 +12,7 @@
 #include "actors/client/remoting/remote_name_server_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/client_addresses.hpp"
 
 namespace cafmq::remote {
 

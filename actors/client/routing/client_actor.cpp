@@ -19,7 +19,6 @@
 #include "actors/rules/client_software.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

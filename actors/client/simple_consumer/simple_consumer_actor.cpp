@@ -19,7 +19,6 @@
 #include "messages/codec/record.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/names.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::receiving {
 

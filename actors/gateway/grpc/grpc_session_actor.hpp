@@ -11,6 +11,7 @@
 #include "actors/gateway/leased_rules.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/support/ports.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq::gateway::grpc {
 

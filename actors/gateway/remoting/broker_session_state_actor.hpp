@@ -26,7 +26,6 @@
 #include "messages/consuming.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/bodies.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

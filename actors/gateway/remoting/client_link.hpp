@@ -10,7 +10,8 @@
 
 #include "actors/gateway/caller.hpp"
 #include "actors/gateway/memory_budget.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/typed_handle.hpp"
+#include "messages/ids.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::gateway {

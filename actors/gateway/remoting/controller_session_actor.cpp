@@ -15,7 +15,6 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/controller_bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

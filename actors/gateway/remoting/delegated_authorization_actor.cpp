@@ -7,7 +7,6 @@
 #include "actors/security/keeper_requests.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

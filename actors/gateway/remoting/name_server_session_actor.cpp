@@ -33,7 +33,6 @@
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/server_messages.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/gateway/remoting/client_link.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq::gateway {
 

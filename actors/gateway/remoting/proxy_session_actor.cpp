@@ -20,7 +20,6 @@
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/tunnel_host.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

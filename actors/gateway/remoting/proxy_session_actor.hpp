@@ -6,6 +6,7 @@
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/client_memberships.hpp"
 #include "messages/broker_lookup.hpp"
+#include "messages/handles/name_server.hpp"
 
 namespace cafmq::gateway {
 

@@ -8,6 +8,7 @@
 #include "config/broker_addresses.hpp"
 #include "config/rocketmq/java_properties.hpp"
 #include "messages/admin.hpp"
+#include "messages/operations.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/static_topics.hpp"

@@ -8,6 +8,7 @@
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/admin.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/remoting/static_topics.hpp"

@@ -17,7 +17,6 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/tunnel_host.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::gateway {
 

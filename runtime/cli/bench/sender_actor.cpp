@@ -12,7 +12,6 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/ending.hpp"
 

@@ -24,7 +24,7 @@
 
 #include "actors/support/ports.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/message_list.hpp"
 
 namespace cafmq::simulation {
 

@@ -14,6 +14,7 @@
 #include "config/client_config.hpp"
 #include "config/controller_config.hpp"
 #include "config/name_server_config.hpp"
+#include "messages/handles/store.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 #include "runtime/testing/simulation/faulty_directory.hpp"
 #include "runtime/testing/simulation/memory_files.hpp"

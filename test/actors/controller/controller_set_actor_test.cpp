@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace controller_set_actor_test {

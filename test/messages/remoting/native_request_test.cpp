@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "messages/admin.hpp"
+#include "messages/producing.hpp"
 #include "messages/remoting/native_request.hpp"
 
 namespace native_request_test {

@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "messages/type_ids.hpp"
 #include "runtime/client/local_offsets_actor.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "support/child_process.hpp"

@@ -7,7 +7,6 @@
 
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/push_consumer.hpp"

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "runtime/metrics/figures_desk.hpp"
 #include "runtime/system/actor_system.hpp"
 

@@ -9,7 +9,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "messages/type_ids.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"

@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "messages/type_ids.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/publish.hpp"

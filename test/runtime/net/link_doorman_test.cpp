@@ -21,7 +21,6 @@
 #include <vector>
 
 #include "actors/support/log.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/file_limit.hpp"
 #include "runtime/net/publish.hpp"

@@ -7,7 +7,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "messages/type_ids.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/pull_consumer.hpp"

@@ -6,7 +6,8 @@
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/delay.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

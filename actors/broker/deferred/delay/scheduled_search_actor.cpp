@@ -8,7 +8,6 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::delaying {
 

@@ -7,7 +7,7 @@
 #include "actors/broker/timer_messages.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 
 namespace caf {
 class event_based_actor;

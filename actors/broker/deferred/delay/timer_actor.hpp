@@ -6,7 +6,7 @@
 
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 
 namespace caf {
 class actor_system;

@@ -6,7 +6,6 @@
 #include "actors/rules/same_write.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
 

@@ -6,7 +6,6 @@
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
 

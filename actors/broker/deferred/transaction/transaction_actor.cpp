@@ -17,7 +17,6 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
 

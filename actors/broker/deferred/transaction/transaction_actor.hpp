@@ -7,7 +7,8 @@
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

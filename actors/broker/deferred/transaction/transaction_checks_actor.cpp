@@ -13,7 +13,6 @@
 #include "messages/errors.hpp"
 #include "messages/trace_context.hpp"
 #include "messages/transaction_checks.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
 

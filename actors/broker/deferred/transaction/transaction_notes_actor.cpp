@@ -4,7 +4,6 @@
 
 #include "actors/broker/deferred/delivery_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::transactions {
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq::metadata_store {
 

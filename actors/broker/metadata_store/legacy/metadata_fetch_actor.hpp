@@ -8,6 +8,8 @@
 
 #include "actors/broker/metadata_messages.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/replication.hpp"
 
 namespace cafmq {
 

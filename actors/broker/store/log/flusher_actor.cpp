@@ -5,7 +5,6 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq {
 

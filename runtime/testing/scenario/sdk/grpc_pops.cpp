@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "actors/gateway/grpc/client_handles.hpp"
+#include "messages/lite.hpp"
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/sdk/grpc_channel.hpp"
 #include "runtime/testing/scenario/sdk/pop_protocol.hpp"

@@ -7,6 +7,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "messages/batch_messages.hpp"
+#include "messages/group_flow.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "messages/client_consuming.hpp"
+#include "messages/handles/store.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 

@@ -6,7 +6,6 @@
 #include "actors/support/log_redirection.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/topic_retention.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/testing/scenario/explore/dice.hpp"
 

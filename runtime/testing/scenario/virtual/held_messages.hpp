@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/broker/store/store_directory.hpp"
-#include "messages/handles.hpp"
+#include "messages/handles/broker.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 
 namespace cafmq::scenario {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "messages/sites.hpp"
 #include "runtime/testing/scenario/story.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 

@@ -13,7 +13,6 @@
 #include "messages/batch_messages.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {

@@ -1,4 +1,4 @@
-#include "messages/type_ids.hpp"
+#include "messages/group_flow.hpp"
 #include "runtime/testing/scenario/judge/lane_checks.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"

@@ -1,8 +1,8 @@
 // The steps that change a running cluster, as cafmq does it.
 #include <algorithm>
 
+#include "messages/operations.hpp"
 #include "messages/topic_retention.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
 namespace cafmq::scenario {

@@ -9,6 +9,8 @@
 #include "actors/support/log_redirection.hpp"
 #include "config/config_reader.hpp"
 #include "messages/codec/message_id.hpp"
+#include "messages/replica_state.hpp"
+#include "messages/tunnel.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/log_comparison.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "messages/type_ids.hpp"
+#include "messages/operations.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/tier_steps.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"

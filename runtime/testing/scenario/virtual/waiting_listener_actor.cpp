@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "actors/support/safe_actor.hpp"
-#include "messages/type_ids.hpp"
 
 namespace cafmq::scenario {
 

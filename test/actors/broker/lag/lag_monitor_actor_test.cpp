@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/lag/lag_monitor_actor.hpp"
-#include "messages/type_ids.hpp"
+#include "messages/lag_snapshot.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;

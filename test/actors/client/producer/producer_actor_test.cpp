@@ -8,6 +8,7 @@
 #include "actors/client/routing/client_actor.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/handles/groups.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/fake_broker.hpp"
 

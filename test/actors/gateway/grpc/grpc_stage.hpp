@@ -5,7 +5,6 @@
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/grpc/http2_client.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
-#include "messages/type_ids.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::test {

@@ -3,7 +3,6 @@
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "messages/remoting/command.hpp"
-#include "messages/type_ids.hpp"
 #include "support/broker_stage.hpp"
 
 namespace broker_session_actor_test {

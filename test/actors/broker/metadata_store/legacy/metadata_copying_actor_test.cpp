@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "messages/handles/broker.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 

@@ -3,6 +3,7 @@
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "messages/codec/timer_mark.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/storage/truncated_store.hpp"
 #include "support/retention_stage.hpp"
 
