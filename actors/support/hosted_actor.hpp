@@ -3,9 +3,13 @@
 #include <caf/abstract_actor.hpp>
 #include <caf/actor_config.hpp>
 #include <caf/actor_system.hpp>
+#include <caf/behavior.hpp>
 #include <caf/execution_unit.hpp>
+#include <caf/invoke_message_result.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/resumable.hpp>
+#include <cstdint>
+#include <map>
 #include <utility>
 
 namespace cafmq {
@@ -13,6 +17,9 @@ namespace cafmq {
 /// What all hosted actors have in common.
 struct hosted {
   caf::execution_unit* host_unit = nullptr;
+  /// CAF keeps the handlers of open requests in a vector, which it searches for each request and
+  /// response. When that is long, `make_request` puts further ones here, by the id of the response.
+  std::map<std::uint64_t, caf::behavior> response_handlers{};
 };
 
 /// Null: `actor` runs on the workers, on its own thread, or in another node.
@@ -41,6 +48,17 @@ public:
     Actor::enqueue(std::move(what), &home_);
   }
   caf::resumable::subtype_t subtype() const override { return caf::resumable::io_actor; }
+
+  using Actor::consume;
+  caf::invoke_message_result consume(caf::mailbox_element& message) override {
+    if (auto handler = response_handlers.extract(message.mid.integer_value()))
+      this->add_multiplexed_response_handler(message.mid, std::move(handler.mapped()));
+    return Actor::consume(message);
+  }
+  bool cleanup(caf::error&& reason, caf::execution_unit* unit) override {
+    response_handlers.clear();
+    return Actor::cleanup(std::move(reason), unit);
+  }
 
 private:
   Home& home_;

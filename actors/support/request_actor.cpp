@@ -3,7 +3,22 @@
 #include <caf/behavior.hpp>
 #include <caf/sec.hpp>
 
+#include "actors/support/hosted_actor.hpp"
+
 namespace cafmq::detail {
+
+namespace {
+
+constexpr std::size_t searched_handlers_max = 32;
+
+/// Reads a protected member.
+struct handler_count : caf::scheduled_actor {
+  static std::size_t of(const caf::scheduled_actor& owner) {
+    return (owner.*&handler_count::multiplexed_responses_).size();
+  }
+};
+
+} // namespace
 
 response_matcher::response_matcher(const std::type_info& reply) : reply_(reply) {}
 
@@ -43,7 +58,12 @@ caf::message_id enqueue_request(caf::scheduled_actor* self, caf::actor_control_b
 void await_response(caf::scheduled_actor* self, caf::message_id id, response_matcher* matcher) {
   caf::behavior handler;
   handler.assign(caf::detail::behavior_impl_ptr{matcher, false});
-  self->add_multiplexed_response_handler(id, std::move(handler));
+  auto* indexed =
+    handler_count::of(*self) < searched_handlers_max ? nullptr : dynamic_cast<hosted*>(self);
+  if (indexed != nullptr)
+    indexed->response_handlers.emplace(id.integer_value(), std::move(handler));
+  else
+    self->add_multiplexed_response_handler(id, std::move(handler));
 }
 
 } // namespace cafmq::detail
