@@ -173,7 +173,10 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
            [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
            view->newest_time(), bytes_max, [=](wall_time_ms due) { counters->next_timer = due; },
            [=](log_position position) { return view->end_before(waiting, position); },
-           [=] { return counters->moves_timers.load(); }});
+           [=] { return counters->moves_timers.load(); },
+           [=](auto offsets, const auto& visit) {
+             return view->read_properties(waiting, offsets, visit);
+           }});
     owned->push_back(made.address());
     return made;
   };

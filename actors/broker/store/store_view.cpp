@@ -179,6 +179,28 @@ queue_offset store_view::codes(const local_queue& queue, queue_offset from,
   return read ? std::max(from, end) : from;
 }
 
+std::size_t store_view::read_properties(const local_queue& queue,
+                                        std::span<const queue_offset> offsets,
+                                        const std::function<void(std::string_view)>& visit) const {
+  if (offsets.empty()) return 0;
+  const auto end = shown_max(queue);
+  std::size_t count = 0;
+  const auto take = [&](queue_offset offset, const queue_unit& unit) {
+    if (offset != offsets[count]) return offset < offsets[count];
+    if (offset >= end || contents_->damage.covers(unit.position)) return false;
+    const auto stored = read_bytes(*contents_, unit.position);
+    const auto checked = check_record(stored.bytes, body_check::crc);
+    const auto& record = checked.record;
+    if (checked.kind != record_kind::valid || record.position != unit.position
+        || record.offset != offset || record.queue != queue.id || record.topic != queue.topic.value)
+      return false;
+    visit(record.properties);
+    return ++count < offsets.size();
+  };
+  static_cast<void>(for_each_unit(*contents_, queue, offsets.front(), take));
+  return count;
+}
+
 topic_deletions store_view::deletions() const { return contents_->deletions.shared(); }
 
 std::vector<local_queue> store_view::queues() const {

@@ -155,6 +155,19 @@ void begin(timer_pointer self) {
 
 // -- what is due ----------------------------------------------------------------------------------
 
+/// A new master must know all recalls before it delivers anything, and a pull for each would take
+/// minutes. False: there is no backlog, or its first record needs a pull, which waits for the
+/// replicas and for repairs.
+bool read_unread_backlog(timer_pointer self) {
+  constexpr std::size_t backlog_min = 16, step_max = 16'384;
+  auto& index = *self->state.index;
+  const auto offsets = index.unread(step_max);
+  const auto learn = [&](std::string_view properties) {
+    index.learn(timer_code(properties), recall_name(properties));
+  };
+  return offsets.size() >= backlog_min && self->state.parts.properties(offsets, learn) > 0;
+}
+
 /// Some units do not say when their message is due.
 void read_unread(timer_pointer self, queue_offset offset) {
   self->state.is_busy = true;
@@ -279,6 +292,7 @@ void look(timer_pointer self) {
   start_searches(self);
   if (!state.index || state.is_busy) return;
   state.parts.report_due(state.index->next_due().value_or(0));
+  if (read_unread_backlog(self)) return look_later(self, {});
   if (const auto unread = state.index->unread()) return read_unread(self, *unread);
   const auto now = state.parts.clock();
   state.is_moving = state.parts.moves() && state.index->next_due();

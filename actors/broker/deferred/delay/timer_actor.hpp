@@ -3,6 +3,8 @@
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <functional>
+#include <span>
+#include <string_view>
 
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
@@ -32,6 +34,9 @@ struct timer_parts {
   std::function<queue_offset(log_position)> end_before;
   /// As `broker_counters::moves_timers`.
   std::function<bool()> moves = [] { return false; };
+  /// As `store_view::read_properties`, for the waiting messages.
+  using property_visitor = std::function<void(std::string_view)>;
+  std::function<std::size_t(std::span<const queue_offset>, const property_visitor&)> properties;
 };
 
 /// Starts the actor that brings messages to their queues which have a delivery time of their own.

@@ -33,7 +33,7 @@ void timer_index::add(std::int64_t code) {
   if (code >= timer_due_min)
     put(offset, code);
   else
-    unread_.insert(offset);
+    unread_.push_back({offset});
 }
 
 void timer_index::skip_to(queue_offset offset) { next_ = std::max(next_, offset); }
@@ -56,16 +56,30 @@ void timer_index::put(std::int64_t offset, wall_time_ms due) {
 
 std::optional<queue_offset> timer_index::unread() const {
   if (unread_.empty()) return std::nullopt;
-  return queue_offset{*unread_.begin()};
+  return unread_.front();
+}
+
+std::vector<queue_offset> timer_index::unread(std::size_t count_max) const {
+  const auto count = static_cast<std::ptrdiff_t>(std::min(count_max, unread_.size()));
+  return {unread_.begin(), unread_.begin() + count};
+}
+
+void timer_index::schedule_expiry(const recall_table::value_type& recall) {
+  expiries_.push_back({recall.second, &recall});
+  std::ranges::push_heap(expiries_, std::greater{}, &recall_expiry::due);
 }
 
 /// A recall goes when the message would have come: until then somebody may ask.
 void timer_index::learn(std::int64_t code, const std::string& name) {
   assert(!unread_.empty());
-  const auto offset = *unread_.begin();
-  unread_.erase(unread_.begin());
+  const auto offset = unread_.front().value;
+  unread_.pop_front();
   if (code == 0) return close(offset); // it does not say when: nobody can deliver it
-  if (code < 0) recalled_.insert_or_assign(name, -code);
+  if (code < 0) {
+    const auto [recall, is_new] = recalled_.try_emplace(name);
+    recall->second = std::max(recall->second, -code);
+    if (is_new) schedule_expiry(*recall);
+  }
   put(offset, std::abs(code));
 }
 
@@ -100,7 +114,15 @@ void timer_index::finish() {
   for (const auto offset : taken_)
     close(offset);
   taken_.clear();
-  std::erase_if(recalled_, [&](const auto& one) { return one.second <= until_; });
+  while (!expiries_.empty() && expiries_.front().due <= until_) {
+    const auto& recall = *expiries_.front().recall;
+    std::ranges::pop_heap(expiries_, std::greater{}, &recall_expiry::due);
+    expiries_.pop_back();
+    if (recall.second > until_)
+      schedule_expiry(recall); // it was recalled again, for a later time
+    else
+      recalled_.erase(recalled_.find(recall.first));
+  }
 }
 
 void timer_index::close(std::int64_t offset) {

@@ -2,10 +2,11 @@
 
 #include <bitset>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "messages/codec/timer_mark.hpp"
@@ -27,6 +28,8 @@ struct due_timer {
 class timer_index {
 public:
   timer_index(const timer_mark& known, wall_time_ms now);
+  timer_index(const timer_index&) = delete;
+  timer_index& operator=(const timer_index&) = delete;
 
   /// The unit to be added next.
   queue_offset next() const { return next_; }
@@ -37,6 +40,8 @@ public:
 
   /// A message that has to be read before any other is delivered; nullopt: there is none.
   std::optional<queue_offset> unread() const;
+  /// The same and those that follow it, up to `count_max` in all.
+  std::vector<queue_offset> unread(std::size_t count_max) const;
   /// That message says this, and recalls `name` where its code is negative.
   void learn(std::int64_t code, const std::string& name);
 
@@ -63,6 +68,14 @@ private:
     std::int64_t offset = 0;
     auto operator<=>(const entry&) const = default;
   };
+  /// The names of recalled messages, and when they would have been due.
+  using recall_table = std::unordered_map<std::string, wall_time_ms>;
+  struct recall_expiry {
+    wall_time_ms due = 0;
+    const recall_table::value_type* recall = nullptr;
+  };
+
+  void schedule_expiry(const recall_table::value_type& recall);
   void put(std::int64_t offset, wall_time_ms due);
   void close(std::int64_t offset);
 
@@ -73,9 +86,10 @@ private:
   /// cost memory for all that were delivered after it.
   using block = std::bitset<512>;
   std::map<std::int64_t, block> open_;
-  std::vector<entry> waiting_; ///< a heap, the earliest on top
-  std::set<std::int64_t> unread_;
-  std::map<std::string, wall_time_ms> recalled_; ///< and when they would have been due
+  std::vector<entry> waiting_;      ///< a heap, the earliest on top
+  std::deque<queue_offset> unread_; ///< ascending
+  recall_table recalled_;
+  std::vector<recall_expiry> expiries_; ///< a heap, with one for each of `recalled_`
   std::vector<std::int64_t> taken_;
   wall_time_ms until_ = 0;
 };

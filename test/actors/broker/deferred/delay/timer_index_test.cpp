@@ -128,4 +128,20 @@ TEST_CASE("timer_index: it knows which timers are finished, also under the next 
   CHECK_FALSE(next.is_finished({1}));
 }
 
+TEST_CASE("timer_index: a name that was recalled twice is known until the later time") {
+  for (const auto& waits : {std::pair{1'000, 5'000}, std::pair{5'000, 1'000}}) {
+    timer_index index{{}, start};
+    index.add(-(start + waits.first));
+    index.add(-(start + waits.second));
+    CHECK(index.unread(1) == std::vector{queue_offset{0}});
+    CHECK(index.unread(9).size() == 2);
+    index.learn(-(start + waits.first), "orders+K");
+    index.learn(-(start + waits.second), "orders+K");
+    CHECK(take(index, start + 4'999).size() == 1);
+    CHECK(index.is_recalled("orders+K"));
+    CHECK(take(index, start + 5'000).size() == 1);
+    CHECK_FALSE(index.is_recalled("orders+K"));
+  }
+}
+
 } // namespace timer_index_test

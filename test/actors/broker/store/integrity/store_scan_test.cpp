@@ -280,4 +280,17 @@ TEST_CASE_FIXTURE(retention_stage,
   CHECK(costs[1] <= costs[0] + 5);
 }
 
+TEST_CASE_FIXTURE(scanned_store, "store_view: properties are read up to a corrupt record") {
+  open_flipped("commitlog/00000000000000000000", receipts[3].first_position.value + 90, 1);
+  const auto read_at = [&](const std::vector<queue_offset>& offsets) {
+    std::size_t next = 0;
+    return store->view()->read_properties({{"orders"}, {0}}, offsets, [&](std::string_view text) {
+      CHECK(text.find("key-body " + std::to_string(offsets[next++].value))
+            != std::string_view::npos);
+    });
+  };
+  CHECK(read_at({{0}, {2}, {3}, {4}}) == 2);
+  CHECK(read_at({{1}, {4}, {count - 1}, {count}}) == 3);
+}
+
 } // namespace store_scan_test
