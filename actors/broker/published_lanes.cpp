@@ -26,11 +26,14 @@ lane_state state_of_lane(const lane_family& family, const group_name& lane) {
   return family.history.absent.contains(lane) ? lane_state::absent : lane_state::open;
 }
 
-void published_lanes::set_families(const lane_families& families) {
-  auto copy = std::make_shared<const lane_families>(families);
+void published_lanes::set_family(const group_name& group, const family_pointer& family) {
   const std::lock_guard lock{mutex_};
-  families_ = std::move(copy);
-  std::erase_if(activities_, [&](const auto& one) { return !families.contains(one.first); });
+  if (family) {
+    families_[group] = family;
+  } else {
+    families_.erase(group);
+    activities_.erase(group);
+  }
 }
 
 void published_lanes::set_problem(const group_name& group, const std::string& problem) {
@@ -64,15 +67,21 @@ lane_status published_lanes::row(const lane_family& family, const group_name& gr
 
 std::vector<lane_status> published_lanes::rows(const group_name& only,
                                                rate_meter::time_point now) const {
-  std::unique_lock lock{mutex_};
-  const auto families = families_;
-  lock.unlock();
   std::vector<lane_status> result;
-  for (const auto& [group, family] : *families) {
-    if (group != (only.value.empty() ? family->parent : only) || family->lanes.empty()) continue;
-    result.push_back(row(*family, family->parent, now));
-    for (const auto& [lane, definition] : family->lanes)
-      result.push_back(row(*family, lane, now));
+  const auto add = [&](const lane_family& family) {
+    if (family.lanes.empty()) return;
+    result.push_back(row(family, family.parent, now));
+    for (const auto& [lane, definition] : family.lanes)
+      result.push_back(row(family, lane, now));
+  };
+  const bool wants_all = only.value.empty();
+  std::unique_lock lock{mutex_};
+  for (auto next = wants_all ? families_.begin() : families_.find(only); next != families_.end();) {
+    const auto [group, family] = *next;
+    lock.unlock();
+    if (!wants_all || group == family->parent) add(*family);
+    lock.lock();
+    next = wants_all ? families_.upper_bound(group) : families_.end();
   }
   return result;
 }

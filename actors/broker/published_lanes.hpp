@@ -23,13 +23,13 @@ public:
     std::string problem{};
   };
 
-  /// Forgets the activity of groups that are in none of them.
-  void set_families(const lane_families& families);
+  /// Null: the group is in none, and its activity is forgotten.
+  void set_family(const group_name& group, const family_pointer& family);
   /// Calls `change` with the group's activity, if it is in a family.
   template <class Change>
   void update(const group_name& group, const Change& change) {
     const std::lock_guard lock{mutex_};
-    if (families_->contains(group)) change(activities_[group]);
+    if (families_.contains(group)) change(activities_[group]);
   }
   void set_problem(const group_name& group, const std::string& problem);
   void clear_activities();
@@ -42,7 +42,7 @@ private:
                   rate_meter::time_point now) const;
 
   mutable std::mutex mutex_; ///< a reader holds it for one row at a time
-  std::shared_ptr<const lane_families> families_ = std::make_shared<const lane_families>();
+  lane_families families_;
   std::map<group_name, activity> activities_;
 };
 

@@ -282,17 +282,18 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
   const auto& broker = self->state;
   auto& reads = *broker.reads;
   std::set<group_name> changed;
-  bool concerns_lanes = false;
+  std::set<group_name> of_lanes;
   for (const auto& [group, former] : before) {
     const auto* now = settings_of(broker, group);
-    concerns_lanes = concerns_lanes || broker.lanes->family_of(group)
-                     || (now != nullptr && (lane_in(*now) || !now->lane_history.empty()));
+    if (broker.lanes->family_of(group)
+        || (now != nullptr && (lane_in(*now) || !now->lane_history.empty())))
+      of_lanes.insert(group);
     if (now != nullptr && changes_reads(former, *now)) changed.insert(group);
     if (now != nullptr) continue;
     reads.groups.erase(group);
     if (const auto gone = reads.readers.extract(group)) end_reader(self, gone.mapped().actor);
   }
-  if (concerns_lanes) changed.merge(broker.lanes->refresh());
+  changed.merge(broker.lanes->refresh(std::move(of_lanes)));
   auto touched = changed;
   for (const auto& [group, former] : before)
     touched.insert(group);

@@ -8,18 +8,17 @@ namespace cafmq::lanes {
 
 namespace {
 
-bool may_split_order(const lane_families& families, const group_name& group) {
-  const auto family = families.find(group);
-  if (family == families.end() || !family->second->is_ordered) return false;
-  const auto lane = family->second->lanes.find(group);
-  return lane != family->second->lanes.end() && !lane->second.is_closed
+bool may_split_order(const family_pointer& family, const group_name& group) {
+  if (!family || !family->is_ordered) return false;
+  const auto lane = family->lanes.find(group);
+  return lane != family->lanes.end() && !lane->second.is_closed
          && splits_message_groups(lane->second.rule.filter);
 }
 
 } // namespace
 
 family_pointer family_of(pointer self, const group_name& group) {
-  const auto& all = self->families;
+  const auto& all = self->table.families();
   const auto found = all.find(group);
   return found == all.end() ? nullptr : found->second;
 }
@@ -37,7 +36,10 @@ namespace cafmq {
 lane_coordinator::lane_coordinator(const broker_context& broker, lane_ports ports)
     : state_(std::make_unique<lanes::coordinator_state>(
       lanes::coordinator_state{broker, std::move(ports)})) {
-  refresh();
+  std::set<group_name> all;
+  for (const auto& [group, settings] : broker.groups())
+    all.insert(all.end(), group);
+  refresh(std::move(all));
 }
 
 lane_coordinator::~lane_coordinator() = default;
@@ -46,22 +48,19 @@ family_pointer lane_coordinator::family_of(const group_name& group) const {
   return lanes::family_of(state_.get(), group);
 }
 
-std::set<group_name> lane_coordinator::refresh() {
+std::set<group_name> lane_coordinator::refresh(std::set<group_name> groups) {
   auto* const self = state_.get();
-  const auto before =
-    std::exchange(self->families, families_in(self->broker.groups(), self->families));
-  std::erase_if(self->states, [&](const auto& one) { return !self->families.contains(one.first); });
-  self->published->set_families(self->families);
   std::set<group_name> changed;
-  for (const auto& [group, family] : before)
-    if (family_of(group) != family) changed.insert(group);
-  for (const auto& [group, family] : self->families)
-    if (!before.contains(group)) changed.insert(group);
-  for (const auto& group : changed)
-    if (lanes::may_split_order(self->families, group) && !lanes::may_split_order(before, group))
+  for (const auto& [group, before] : self->table.update(self->broker.groups(), std::move(groups))) {
+    const auto family = family_of(group);
+    changed.insert(group);
+    if (!family) self->states.erase(group);
+    self->published->set_family(group, family);
+    if (lanes::may_split_order(family, group) && !lanes::may_split_order(before, group))
       log::warn("lane-filter-may-reorder", "lane ", group,
                 " has FIFO or orderly consumers; they keep their order only if its filter has the "
                 "same result for all messages of a message group");
+  }
   return changed;
 }
 
@@ -69,8 +68,8 @@ caf::error lane_coordinator::check_change(const update_group& change,
                                           const group_settings& wanted) const {
   auto* const self = state_.get();
   const auto& group = change.group;
-  if (wanted.attributes.empty() && self->families.empty()) return {};
-  const auto conflict = lane_conflict(self->families, self->broker.groups(), group, wanted);
+  if (wanted.attributes.empty() && self->table.families().empty()) return {};
+  const auto conflict = lane_conflict(self->table.families(), self->broker.groups(), group, wanted);
   if (conflict.empty()) return {};
   return make_error(errc::invalid_parameter,
                     "group " + group.value + " was not changed: " + conflict);
@@ -168,7 +167,7 @@ bool lane_coordinator::is_handed_over(const group_name& group, const topic_name&
   return family && family->hands_over(group, topic);
 }
 
-bool lane_coordinator::has_lanes() const { return !state_->families.empty(); }
+bool lane_coordinator::has_lanes() const { return !state_->table.families().empty(); }
 
 const std::shared_ptr<published_lanes>& lane_coordinator::published() const {
   return state_->published;

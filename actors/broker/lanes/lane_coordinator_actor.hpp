@@ -38,8 +38,8 @@ public:
   lane_coordinator& operator=(const lane_coordinator&) = delete;
   ~lane_coordinator();
 
-  /// Derives the lanes from the groups' settings. Returns the groups whose family has changed.
-  std::set<group_name> refresh();
+  /// The settings of these groups have changed. Returns the groups whose family has changed.
+  std::set<group_name> refresh(std::set<group_name> groups);
   /// Null if the group neither is a lane nor has any.
   family_pointer family_of(const group_name& group) const;
   /// Call it on each tick.

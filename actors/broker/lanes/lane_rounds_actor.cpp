@@ -305,7 +305,7 @@ void lane_coordinator::tend() {
     self->published->clear_activities();
     return self->states.clear();
   }
-  for (const auto& [group, family] : self->families)
+  for (const auto& [group, family] : self->table.families())
     if (group == family->parent) apply_lanes(self, group, {});
 }
 

@@ -4,6 +4,7 @@
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 #include "actors/broker/lanes/lane_progress.hpp"
 #include "actors/broker/lanes/lane_replay.hpp"
+#include "actors/broker/lanes/lane_table.hpp"
 #include "actors/rules/definition_rules.hpp"
 
 // lane_coordinator_actor.cpp has the checks, lane_reads_actor.cpp watches the reads,
@@ -47,7 +48,7 @@ using state_pointer = std::shared_ptr<family_state>;
 struct coordinator_state {
   const broker_context& broker;
   lane_ports ports;
-  lane_families families{};
+  lane_table table{};
   std::map<group_name, state_pointer> states{}; ///< by parent
   std::set<group_name> unused{};                ///< they were examined, and are about to be lanes
   std::shared_ptr<published_lanes> published = std::make_shared<published_lanes>();
