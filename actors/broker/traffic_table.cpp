@@ -36,6 +36,10 @@ void topic_meter::count_out(const group_name& group, queue_id queue, queue_offse
                             queue_offset from) {
   std::lock_guard lock{mutex_};
   auto& sum = out_[group];
+  if (readers_ && sum.next.empty()) {
+    const std::lock_guard readers_lock{readers_->mutex};
+    readers_->pairs.add(group, topic_);
+  }
   sum.flow.messages.add(messages, now);
   sum.flow.bytes.add(bytes, now);
   sum.next[queue] = next;
@@ -86,7 +90,7 @@ void topic_meter::add_to(broker_traffic& sum) const {
 std::shared_ptr<topic_meter> traffic_table::of(const topic_name& topic) {
   std::lock_guard lock{mutex_};
   auto& found = topics_[topic];
-  if (!found) found = std::make_shared<topic_meter>(topic);
+  if (!found) found = std::make_shared<topic_meter>(topic, readers_);
   return found;
 }
 
@@ -99,11 +103,16 @@ std::shared_ptr<topic_meter> traffic_table::find(const topic_name& topic) const 
 void traffic_table::forget(const topic_name& topic) {
   std::lock_guard lock{mutex_};
   topics_.erase(topic);
+  const std::lock_guard readers_lock{readers_->mutex};
+  readers_->pairs.remove(topic);
 }
 
 void traffic_table::forget(const group_name& group) {
-  for (const auto& meter : meters())
-    meter->forget(group);
+  std::unique_lock lock{readers_->mutex};
+  const auto topics = readers_->pairs.remove(group);
+  lock.unlock();
+  for (const auto& topic : topics)
+    if (const auto meter = find(topic)) meter->forget(group);
 }
 
 std::vector<std::shared_ptr<topic_meter>> traffic_table::meters() const {

@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "actors/broker/topic_readers.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/figures.hpp"
 
@@ -31,12 +32,19 @@ struct flow_meter {
   rate_meter bytes;
 };
 
+/// Which meters count for which groups.
+struct metered_readers {
+  std::mutex mutex; ///< no other is locked while this is held
+  topic_readers pairs;
+};
+
 /// What went into one topic, and out of it to each group. Any thread may use it.
 class topic_meter {
 public:
   using time_point = rate_meter::time_point;
 
-  explicit topic_meter(topic_name topic) : topic_(std::move(topic)) {}
+  explicit topic_meter(topic_name topic, std::shared_ptr<metered_readers> readers = nullptr)
+      : topic_(std::move(topic)), readers_(std::move(readers)) {}
 
   void count_in(message_type type, const size_tally& stored, time_point now);
   /// `next`: where the group reads on in the queue. `from`: where this read began.
@@ -61,6 +69,7 @@ private:
   };
 
   const topic_name topic_;
+  const std::shared_ptr<metered_readers> readers_; ///< null outside a table
   std::atomic<std::int64_t> rolled_back_{0};
   mutable std::mutex mutex_;
   std::map<message_type, size_tally> in_;
@@ -85,6 +94,7 @@ private:
 
   mutable std::mutex mutex_;
   std::map<topic_name, std::shared_ptr<topic_meter>> topics_;
+  std::shared_ptr<metered_readers> readers_ = std::make_shared<metered_readers>();
 };
 
 /// Counts how long something took. Any thread may use it.

@@ -72,12 +72,12 @@ void take_down(pointer self, const caf::down_msg& down) {
                " exits, because the actor that ", needed, " died");
     return stop(self, down.reason ? down.reason : caf::error{caf::exit_reason::unknown});
   }
-  if (bury_name_server(self, down.source) || bury_queue(self, down.source)
+  if (bury_name_server(self, down.source) || bury_group(self, down.source)
       || bury_delays(self, down.source) || bury_transactions(self, down.source)
       || bury_drain(self, down.source) || self->state.peers->forget(down.source)
       || bury_lag_monitor(self->state, down.source) || bury_reader(self->state, down.source))
     return;
-  bury_group(self, down.source);
+  bury_queue(self, down.source); // last, because it searches all queues
 }
 
 void begin(pointer self, broker_config& config, broker_parts& parts) {

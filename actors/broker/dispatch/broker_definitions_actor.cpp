@@ -16,6 +16,8 @@ struct definitions_cache {
   broker_definitions last;
   data_version topics;
   std::map<group_name, group_settings> groups;
+  std::pair<std::uint64_t, bool>
+    groups_as_of{}; ///< their revision, and autoCreateSubscriptionGroup
 };
 
 namespace {
@@ -52,6 +54,8 @@ bool refresh_topics(const state& broker, definitions_cache& cache) {
 }
 
 bool refresh_groups(const state& broker, definitions_cache& cache) {
+  const std::pair current{broker.groups->revision, broker.config.auto_create_subscription_group};
+  if (std::exchange(cache.groups_as_of, current) == current) return false;
   const group_settings usual;
   const auto& all = broker.groups->on_disk;
   const auto is_outdated = [&](const auto& one) {

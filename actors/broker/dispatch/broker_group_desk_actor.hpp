@@ -49,6 +49,9 @@ struct group_desk {
   std::map<group_name, entry> entries; ///< groups with actors, or about to have
   std::set<group_name> deleted; ///< their offsets were kept; it counts only without `on_disk`
 
+  std::uint64_t revision = 1;                     ///< grows when `on_disk` changes
+  std::map<caf::actor_addr, group_name> by_actor; ///< the monitored actors of `entries`
+  std::set<group_name> producing;                 ///< the entries that have `producers`
   /// Settings on their way to the disk, on which further changes build.
   struct unsaved_settings {
     group_settings settings;

@@ -185,8 +185,8 @@ void gather_commits(pointer self, std::function<void()> then) {
 
 namespace {
 
-/// Ends the actor, and then calls its entry's `ended`. A down message would not name the group, and
-/// cost a search of all queues and groups. So it waits for a request that fails with the actor.
+/// Ends the actor, and then calls its entry's `ended`. It waits for a request that fails with the
+/// actor.
 void close_group(pointer self, const group_name& group, const consumer_group_handle& actor) {
   const auto finish = [=] {
     auto& entries = self->state.groups->entries;
@@ -238,6 +238,8 @@ void end_groups(pointer self, const caf::error& why) {
     }
   }
   self->state.groups->entries.clear();
+  self->state.groups->by_actor.clear();
+  self->state.groups->producing.clear();
 }
 
 } // namespace cafmq::front_door

@@ -43,6 +43,7 @@ void loaded(pointer self, const group_name& group, const caf::expected<group_pro
     entry.consumers = broker.parts.make_consumer_group(self->system(), *stored,
                                                        caf::actor_cast<group_host_handle>(self));
     self->monitor(entry.consumers);
+    broker.groups->by_actor.emplace(entry.consumers.address(), group);
     admit_watcher(self, entry.consumers);
     made = entry.consumers;
     if (std::ranges::any_of(stored->owners, &queue_owner::is_locked))
@@ -72,6 +73,7 @@ void save_and_load(pointer self, const group_name& group) {
     .then(
       [=](const metadata_saved&) {
         self->state.groups->on_disk.try_emplace(group);
+        ++self->state.groups->revision;
         update_lag_monitor(self, std::set{group});
         load(self, group);
       },
@@ -276,12 +278,14 @@ void remember_group(pointer self, const group_name& group) {
   auto& broker = self->state;
   if (broker.groups->on_disk.size() >= groups_max || is_light_group(broker, group)) return;
   broker.groups->on_disk.try_emplace(group);
+  ++broker.groups->revision;
   update_lag_monitor(self, std::set{group});
   make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then([](const metadata_saved&) {},
           [=](const caf::error& failure) {
             log::error("group-not-saved", "group ", group, " was not written: ", sentence(failure));
             self->state.groups->on_disk.erase(group);
+            ++self->state.groups->revision;
             update_lag_monitor(self, std::set{group});
           });
 }
@@ -301,29 +305,26 @@ void forget_offsets_in(pointer self, const topic_name& topic) {
 }
 
 bool bury_group(pointer self, const caf::actor_addr& who) {
-  auto& broker = self->state;
-  for (auto& [group, entry] : broker.groups->entries) {
-    if (entry.consumers && entry.consumers.address() == who) {
-      if (auto deletion = std::exchange(entry.ended, {})) {
-        dismiss_watcher(self, who);
-        entry.consumers = nullptr;
-        deletion();
-        return true;
-      }
+  auto& groups = *self->state.groups;
+  const auto known = groups.by_actor.extract(who);
+  const auto found = known ? groups.entries.find(known.mapped()) : groups.entries.end();
+  if (found == groups.entries.end()) return false;
+  auto& [group, entry] = *found;
+  if (entry.consumers.address() == who) {
+    dismiss_watcher(self, who);
+    entry.consumers = nullptr;
+    if (const auto deletion = std::exchange(entry.ended, {}))
+      deletion();
+    else
       log::error("group-actor-died", "the actor of consumer group ", group,
                  " died; it restarts from the stored offsets when it is next needed");
-      dismiss_watcher(self, who);
-      entry.consumers = nullptr;
-      return true;
-    }
-    if (entry.producers && entry.producers.address() == who) {
-      log::error("group-actor-died", "the actor of producer group ", group, " died");
-      entry.producers = nullptr;
-      update_lag_monitor(self, std::set{group});
-      return true;
-    }
+  } else if (entry.producers.address() == who) {
+    log::error("group-actor-died", "the actor of producer group ", group, " died");
+    entry.producers = nullptr;
+    groups.producing.erase(group);
+    update_lag_monitor(self, std::set{group});
   }
-  return false;
+  return true;
 }
 
 } // namespace cafmq::front_door

@@ -23,6 +23,8 @@ caf::result<group_joined> pass_join(pointer self, const Join& request) {
     entry.producers = broker.parts.make_producer_group(self->system(), request.group);
     entry.producer_joins = 0;
     self->monitor(entry.producers);
+    broker.groups->by_actor.emplace(entry.producers.address(), request.group);
+    broker.groups->producing.insert(request.group);
     self->send(caf::actor_cast<typed_handle<void(report_when_empty)>>(entry.producers),
                report_when_empty{});
     update_lag_monitor(self, std::set{request.group});
@@ -57,6 +59,8 @@ void end_producer_group(pointer self, const producer_group_empty& idle) {
       || entry.producer_joins != idle.joins)
     return;
   self->demonitor(entry.producers.address());
+  self->state.groups->by_actor.erase(entry.producers.address());
+  self->state.groups->producing.erase(idle.group);
   self->send_exit(std::exchange(entry.producers, nullptr), caf::exit_reason::user_shutdown);
   if (!entry.consumers && !entry.is_loading && !entry.is_closed) entries.erase(found);
   update_lag_monitor(self, std::set{idle.group});

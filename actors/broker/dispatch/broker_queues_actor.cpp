@@ -301,14 +301,6 @@ void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
                  end_waiting_pulls{groups});
 }
 
-void end_pulls_of(pointer self, const std::set<group_name>& groups) {
-  std::set<topic_name> topics; // hash order must not affect messages
-  for (const auto& [topic, queues] : self->state.queues->actors)
-    topics.insert(topic);
-  for (const auto& topic : topics)
-    end_pulls_in(self, topic, {}, groups);
-}
-
 void release_sends(pointer self) {
   for (auto& [batch, promise, since] : std::exchange(self->state.queues->held, {})) {
     batch.charge.reset();

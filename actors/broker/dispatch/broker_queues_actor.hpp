@@ -36,9 +36,8 @@ bool bury_queue(pointer self, const caf::actor_addr& who);
 /// Calls `then` when the queues have passed all earlier sends on to the log.
 void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then);
 
-/// The long polls of these groups get an empty response.
-void end_pulls_of(pointer self, const std::set<group_name>& groups);
-/// Likewise in the queues of one topic from `first` on. Without groups it ends all.
+/// The long polls of these groups get an empty response, in the queues from `first` on. Without
+/// groups it ends all.
 void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
                   const std::set<group_name>& groups);
 

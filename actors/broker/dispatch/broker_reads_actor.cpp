@@ -9,6 +9,7 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/topic_readers.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/request_actor.hpp"
@@ -39,6 +40,7 @@ struct read_table {
   std::map<topic_name, lease_flag> topics;
   std::map<group_name, lease_flag> groups;
   std::map<group_name, reader> readers;
+  topic_readers pulled; ///< where pulls may wait, by `reader_key`
 };
 
 namespace {
@@ -97,6 +99,7 @@ caf::expected<read_grant> grant_for(pointer self, const pull_messages& pull,
   const auto facts = facts_of(self->state, pull.group, topic);
   auto queue = queue_actor(self, topic, pull.queue);
   if (!queue) return queue.error();
+  self->state.reads->pulled.add(reader_key(self->state, pull.group), topic.topic);
   read_grant grant{policy_for(facts, pull), {}, std::move(*queue)};
   if (needs_lease || !grant.policy.is_plain())
     grant.lease = lease_for(self->state, pull.group, topic);
@@ -138,6 +141,19 @@ caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& 
     self, request.group, [=](auto& delegator, const consumer_group_handle& group) {
       return delegator.delegate(reader, granted<Request>{request, grant, group});
     });
+}
+
+/// The long polls of these groups get an empty response, also those from before a group was known.
+void end_pulls_of(pointer self, const std::set<group_name>& groups) {
+  const auto& pulled = self->state.reads->pulled;
+  std::map<topic_name, std::set<group_name>> waiting;
+  for (const auto& group : groups)
+    for (const auto& topic : pulled.topics_of(group))
+      waiting[topic].insert(group);
+  for (const auto& topic : pulled.topics_of({}))
+    waiting[topic] = groups;
+  for (const auto& [topic, readers] : waiting)
+    end_pulls_in(self, topic, {}, readers);
 }
 
 void end_reader(pointer self, const group_reader_handle& reader) {
@@ -281,6 +297,7 @@ group_demand demand_of(const state& broker, const group_name& group) {
 void note_group_changes(pointer self, const std::map<group_name, group_settings>& before) {
   const auto& broker = self->state;
   auto& reads = *broker.reads;
+  ++broker.groups->revision;
   std::set<group_name> changed;
   std::set<group_name> of_lanes;
   for (const auto& [group, former] : before) {
@@ -290,6 +307,8 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
       of_lanes.insert(group);
     if (now != nullptr && changes_reads(former, *now)) changed.insert(group);
     if (now != nullptr) continue;
+    for (const auto& topic : reads.pulled.remove(group))
+      reads.pulled.add({}, topic);
     reads.groups.erase(group);
     if (const auto gone = reads.readers.extract(group)) end_reader(self, gone.mapped().actor);
   }
@@ -314,6 +333,7 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
 void note_topic_change(pointer self, const topic_name& topic) {
   const auto& broker = self->state;
   update_lag_monitor(self, topic);
+  if (topics_of(broker).find(topic) == nullptr) broker.reads->pulled.remove(topic);
   revoke_reads(broker, topic);
   const auto* config = open_topic(broker, topic);
   const bool is_readable = config != nullptr && config->readable()

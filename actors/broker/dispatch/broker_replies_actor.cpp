@@ -28,8 +28,8 @@ void pass_replies(pointer self, const send_batch& batch) {
       return self->send(group->second.producers, letter);
     }
     // RocketMQ's clients do not say in which group they are.
-    for (const auto& [name, group] : groups)
-      if (group.producers) self->send(group.producers, letter);
+    for (const auto& name : broker.groups->producing)
+      self->send(groups.at(name).producers, letter);
   });
 }
 
