@@ -12,6 +12,7 @@
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/registration_table.hpp"
+#include "actors/broker/dispatch/route_poll.hpp"
 #include "actors/broker/dispatch/topic_watch_table.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
@@ -48,6 +49,8 @@ struct route_desk {
   std::optional<caf::actor_clock::time_point> registered_at;
   std::string source; ///< the name server whose routes are used; empty: none
   caf::actor_clock::time_point next_poll{};
+  std::shared_ptr<route_poll> poll;           ///< of all routes, from `source`
+  std::vector<topic_name> unsubscribed;       ///< watched since the last subscription
   std::int64_t registered_as = 0;             ///< the broker id of the last registration
   std::int64_t refused_as = 0;                ///< and of the last one that was refused
   bool had_messages = false;                  ///< at the last registration
@@ -104,15 +107,25 @@ std::vector<topic_name> topics_to_follow(const state& broker) {
   return topics;
 }
 
-void ask_route(pointer self, const topic_name& topic) {
+void ask_routes(pointer self, const std::shared_ptr<route_poll>& poll) {
   auto& desk = *self->state.routes;
   auto source = desk.name_servers.find(desk.source);
   if (source == desk.name_servers.end()) return;
-  make_request(self, source->second.handle, caf::infinite, get_topic_route{topic})
-    .then([=](const topic_route& route) { take_route(self, route); },
-          [=](const caf::error& failure) {
-            if (code_of(failure) == errc::topic_not_exist) take_route(self, {topic, {}, {}});
-          });
+  const auto go_on = [=] {
+    poll->finish();
+    ask_routes(self, poll);
+  };
+  while (const auto topic = poll->next())
+    make_request(self, source->second.handle, caf::infinite, get_topic_route{*topic})
+      .then(
+        [=](const topic_route& route) {
+          take_route(self, route);
+          go_on();
+        },
+        [=](const caf::error& failure) {
+          if (code_of(failure) == errc::topic_not_exist) take_route(self, {*topic, {}, {}});
+          go_on();
+        });
 }
 
 void subscribe(pointer self) {
@@ -130,14 +143,15 @@ void follow_routes(pointer self, const std::string& address) {
   if (desk.source.empty()) {
     desk.source = address;
     desk.next_poll = now;
+    desk.poll = nullptr;
   }
   if (desk.source != address || now < desk.next_poll) return;
   desk.next_poll = now + self->state.config.register_name_server_period;
   const auto topics = topics_to_follow(self->state);
   if (topics.empty()) return;
   subscribe(self);
-  for (const auto& topic : topics)
-    ask_route(self, topic);
+  if (desk.poll && desk.poll->has_backlog()) return;
+  ask_routes(self, desk.poll = std::make_shared<route_poll>(topics));
 }
 
 void lose(pointer self, const std::string& address, const std::string& why) {
@@ -356,12 +370,17 @@ void renew_registration(pointer self) {
     return;
   }
   desk.next_poll = {};
+  desk.poll = nullptr;
   announce_topics(self);
   keep_registered(self);
 }
 
 void keep_registered(pointer self) {
   if (is_joining(self->state)) return;
+  if (const auto topics = std::exchange(self->state.routes->unsubscribed, {}); !topics.empty()) {
+    subscribe(self);
+    ask_routes(self, std::make_shared<route_poll>(topics)); // they may have changed meanwhile
+  }
   if (self->state.routes->had_messages != has_messages(self->state)) announce_topics(self, {});
   carry_out(self, self->state.routes->registrations.tick(self->clock().now()));
 }
@@ -424,9 +443,12 @@ void take_watch(pointer self, const watch_topics& wanted) {
   });
   tell(self, watched.now);
   if (watched.first_wanted.empty()) return;
-  subscribe(self);
-  for (const auto& topic : watched.first_wanted)
-    ask_route(self, topic);
+  // A subscription lists all topics, so a long one is sent once per tick.
+  if (desk.watches.size() <= route_poll::open_max)
+    subscribe(self);
+  else
+    std::ranges::copy(watched.first_wanted, std::back_inserter(desk.unsubscribed));
+  ask_routes(self, std::make_shared<route_poll>(watched.first_wanted));
 }
 
 void take_route(pointer self, const topic_route& route) {

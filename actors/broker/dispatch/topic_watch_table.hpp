@@ -54,6 +54,7 @@ public:
 
   /// Watched topics, sorted.
   std::vector<topic_name> topics() const;
+  std::size_t size() const { return topics_.size(); }
 
 private:
   struct entry {
