@@ -21,6 +21,7 @@
 #include "actors/broker/store/recovery/log_healing.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
+#include "actors/broker/store/sealed/expiry_scope.hpp"
 #include "actors/broker/store/sealed/file_removal.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
@@ -414,6 +415,7 @@ private:
     caf::error problem; ///< why the job has not run, or has failed
   };
   cleaning cleaning_;
+  expiry_scope expiry_scope_;
   // As of the last `observe_clock`, and when retained records were last copied from or to here.
   std::chrono::steady_clock::time_point steady_now_, retained_read_at_;
   std::optional<std::chrono::steady_clock::time_point> retained_copied_at_;

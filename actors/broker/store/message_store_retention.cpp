@@ -290,6 +290,7 @@ void message_store::find_starts(const consumer_positions& consumers, wall_time_m
   const auto former = consumers.at_master_expiry();
   const auto former_clock = jumps_.as_of(reported_at);
   unreported_.clear();
+  expiry_scope_ = {};
   for (const auto& queue : contents_->queues.all()) {
     move_start(*contents_, *queue, former, former_clock, reported_at);
     const auto reported = first_kept(*queue);
@@ -331,7 +332,7 @@ caf::expected<void> message_store::remove_derived_files() {
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,
                                                   wall_time_ms now) {
   const auto retained = contents_->sealed.retained.snapshot();
-  for (const auto& queue : contents_->queues.all()) {
+  for (const auto& queue : expiry_scope_.begin_round(*contents_, consumers)) {
     const auto former = queue->units.min();
     const auto former_start = first_kept(*queue);
     move_start(*contents_, *queue, consumers, jumps_, now);
@@ -349,6 +350,7 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
         consumers, queue->name,
         {former, std::min(min, retained->first(queue->name).value_or(min))});
   }
+  expiry_scope_.finish_round();
   if (contents_->light)
     if (auto expired = contents_->light->expire(); !expired) return expired;
   // A copy hears of deletions before it has the last of their messages.

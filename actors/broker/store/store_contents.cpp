@@ -58,6 +58,7 @@ std::shared_ptr<stored_queue> queue_table::find_or_add(std::string_view topic, q
   auto added = std::make_shared<stored_queue>(directory_, local_queue{{std::string{topic}}, queue},
                                               file_bytes_);
   std::unique_lock lock{mutex_};
+  ++additions_;
   return queues_.emplace(std::pair{std::string{topic}, queue.value}, std::move(added))
     .first->second;
 }
@@ -68,6 +69,15 @@ std::vector<std::shared_ptr<stored_queue>> queue_table::all() const {
   result.reserve(queues_.size());
   for (const auto& [name, queue] : queues_)
     result.push_back(queue);
+  return result;
+}
+
+std::vector<std::shared_ptr<stored_queue>> queue_table::of_topic(std::string_view topic) const {
+  const std::shared_lock lock{mutex_};
+  std::vector<std::shared_ptr<stored_queue>> result;
+  for (auto i = queues_.lower_bound(by_name::view{topic, 0});
+       i != queues_.end() && i->first.first == topic; ++i)
+    result.push_back(i->second);
   return result;
 }
 
@@ -127,6 +137,7 @@ caf::expected<void> queue_table::remove_files(detached& of) {
 
 void queue_table::attach(const detached& rest) {
   const std::unique_lock lock{mutex_};
+  additions_ += rest.queues.size();
   for (const auto& one : rest.queues)
     queues_.emplace(std::pair{one->name.topic.value, one->name.id.value}, one);
 }

@@ -64,6 +64,9 @@ public:
   std::shared_ptr<stored_queue> find(std::string_view topic, queue_id queue) const;
   std::shared_ptr<stored_queue> find_or_add(std::string_view topic, queue_id queue);
   std::vector<std::shared_ptr<stored_queue>> all() const;
+  std::vector<std::shared_ptr<stored_queue>> of_topic(std::string_view topic) const;
+  /// For the writer: it grows when a queue is added.
+  std::uint64_t additions() const { return additions_; }
   /// Whether the topic has a queue, and so may have messages in the log.
   bool has(std::string_view topic) const;
   /// Removes all queues, with their files. Error: io_error.
@@ -99,6 +102,7 @@ private:
 
   store_directory& directory_;
   std::int64_t file_bytes_;
+  std::uint64_t additions_ = 0;
   mutable std::shared_mutex mutex_;
   std::map<std::pair<std::string, std::int32_t>, std::shared_ptr<stored_queue>, by_name> queues_;
 };
@@ -129,6 +133,8 @@ struct store_contents {
   sealed_catalog sealed;
   /// Another replica has copied retained records since the writer last looked.
   mutable std::atomic<bool> was_retained_read{true};
+  /// False only if no queue has ever had an `expired_until`.
+  mutable std::atomic<bool> has_expired_units{false};
   queue_table queues;
   key_index index;
   deleted_topics deletions; ///< the writer's

@@ -125,7 +125,8 @@ std::vector<store_alert> find_unread(const consumer_positions& consumers, const 
                                      queue_offset begin, queue_offset end) {
   std::vector<store_alert> found;
   if (outlives_segments(queue.topic) || consumers.is_compacted(queue.topic)) return found;
-  for (const auto& group : consumers.groups()) {
+  for (const auto* reader : consumers.readers_of(queue.topic)) {
+    const auto& group = *reader;
     const auto position =
       std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);
     const bool has_begun = position != group.offsets.end() && position->queue == queue;

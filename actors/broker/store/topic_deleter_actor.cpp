@@ -30,8 +30,8 @@ log_position deletion_end(const message_store& store, const topic_name& topic) {
   if (planted(bug::delete_unconfirmed)) return store.end();
   auto end = store.view()->confirmed_end();
   if (end < store.end())
-    for (const auto& queue : store.contents()->queues.all())
-      if (queue->name.topic == topic) end = std::max(end, end_in_log(*queue, store.begin()));
+    for (const auto& queue : store.contents()->queues.of_topic(topic.value))
+      end = std::max(end, end_in_log(*queue, store.begin()));
   return end;
 }
 

@@ -51,8 +51,8 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
         positions.push_back(unit.position);
   };
   if (batch.was_accepted) { // the topic may have had other queues at the first attempt
-    for (const auto& queue : contents.queues.all())
-      if (queue->name.topic == batch.topic) add_newest(*queue);
+    for (const auto& queue : contents.queues.of_topic(batch.topic.value))
+      add_newest(*queue);
   } else if (const auto queue = contents.queues.find(batch.topic.value, batch.queue)) {
     add_newest(*queue);
   }

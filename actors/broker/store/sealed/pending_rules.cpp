@@ -50,10 +50,12 @@ bool may_be_tiered(const topic_name& topic) { return !outlives_segments(topic); 
 
 consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics,
                                        log_expiry expiry, std::set<topic_name> compacted)
-    : is_known_(true), groups_(std::move(groups)), topics_(std::move(topics)),
-      expiry_(std::move(expiry)), compacted_(std::move(compacted)) {
-  std::ranges::sort(groups_, {}, &group_progress::group);
-  for (const auto& group : groups_)
+    : is_known_(true), topics_(std::move(topics)), expiry_(std::move(expiry)),
+      compacted_(std::move(compacted)) {
+  if (!std::ranges::is_sorted(groups, {}, &group_progress::group))
+    std::ranges::sort(groups, {}, &group_progress::group);
+  groups_->all = std::move(groups);
+  for (const auto& group : groups_->all)
     for (const auto& progress : group.popped) {
       const auto from = committed(group.group.value, progress.queue).value_or(queue_offset{});
       for (const auto* some : {&progress.open, &progress.ahead.open})
@@ -69,10 +71,10 @@ consumer_positions::consumer_positions(std::vector<group_progress> groups, topic
 std::optional<queue_offset> consumer_positions::committed(std::string_view group,
                                                           const local_queue& queue) const {
   if (!is_known_) return queue_offset{};
-  const auto found = std::ranges::lower_bound(groups_, group, {}, [](const group_progress& one) {
+  const auto found = std::ranges::lower_bound(groups(), group, {}, [](const group_progress& one) {
     return std::string_view{one.group.value};
   });
-  if (found == groups_.end() || found->group.value != group) return std::nullopt;
+  if (found == groups().end() || found->group.value != group) return std::nullopt;
   const auto position = std::ranges::find(found->offsets, queue, &queue_position::queue);
   return position == found->offsets.end() ? queue_offset{} : position->offset;
 }
@@ -91,17 +93,31 @@ std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
   return std::max(config.file_reserved_time, config.tiered_store_file_reserved_time);
 }
 
+std::span<const group_progress* const>
+consumer_positions::readers_of(const topic_name& topic) const {
+  std::call_once(groups_->indexed, [this] {
+    for (const auto& group : groups_->all)
+      for (const auto& position : group.offsets)
+        if (auto& readers = groups_->by_topic[position.queue.topic];
+            readers.empty() || readers.back() != &group)
+          readers.push_back(&group);
+  });
+  const auto found = groups_->by_topic.find(topic);
+  if (found == groups_->by_topic.end()) return {};
+  return found->second;
+}
+
 bool consumer_positions::is_unread(const local_queue& queue, queue_offset offset) const {
-  return std::ranges::any_of(groups_, [&](const group_progress& group) {
-    const auto found = std::ranges::lower_bound(group.offsets, queue, {}, &queue_position::queue);
-    return found != group.offsets.end() && found->queue == queue && found->offset <= offset;
+  return std::ranges::any_of(readers_of(queue.topic), [&](const group_progress* group) {
+    const auto found = std::ranges::lower_bound(group->offsets, queue, {}, &queue_position::queue);
+    return found != group->offsets.end() && found->queue == queue && found->offset <= offset;
   });
 }
 
 bool consumer_positions::awaits_key_copies(const topic_name& topic) const {
-  return std::ranges::any_of(groups_, [&](const group_progress& group) {
-    return group.group.value == key_copy_group
-           && std::ranges::count(group.offsets, local_queue{topic, {0}}, &queue_position::queue)
+  return std::ranges::any_of(readers_of(topic), [&](const group_progress* group) {
+    return group->group.value == key_copy_group
+           && std::ranges::count(group->offsets, local_queue{topic, {0}}, &queue_position::queue)
                 > 0;
   });
 }

@@ -3,8 +3,11 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "actors/broker/retention_messages.hpp"
@@ -32,6 +35,7 @@ public:
   /// Its own, or else the broker's, with the time in the tier.
   std::chrono::milliseconds retention(const topic_name& topic, const store_config& config) const;
   const topic_retentions& retentions() const { return topics_; }
+  const std::set<topic_name>& compacted() const { return compacted_; }
   bool is_compacted(const topic_name& topic) const { return compacted_.contains(topic); }
   /// Whether a tier takes its messages, if there is one.
   bool is_tiered(const topic_name& topic) const {
@@ -46,7 +50,9 @@ public:
   /// With the retentions that the master applied then.
   consumer_positions at_master_expiry() const;
 
-  const std::vector<group_progress>& groups() const { return groups_; }
+  const std::vector<group_progress>& groups() const { return groups_->all; }
+  /// The groups that have an offset in the topic, sorted by name.
+  std::span<const group_progress* const> readers_of(const topic_name& topic) const;
   /// 0 if the group has no offset there; nullopt if it does not exist.
   std::optional<queue_offset> committed(std::string_view group, const local_queue& queue) const;
   /// The messages that a group has popped and not acknowledged; null if there are none.
@@ -67,8 +73,15 @@ public:
   tier_pops popped_from_tier(const store_contents& contents) const;
 
 private:
+  /// Copies share it. Most rounds of retention need no index, so the first reader builds it.
+  struct group_index {
+    std::vector<group_progress> all; ///< sorted by name
+    std::once_flag indexed;
+    std::map<topic_name, std::vector<const group_progress*>> by_topic;
+  };
+
   bool is_known_ = false;
-  std::vector<group_progress> groups_; ///< sorted by name
+  std::shared_ptr<group_index> groups_ = std::make_shared<group_index>();
   std::map<local_queue, std::set<queue_offset>> popped_;
   struct unsaved_range {
     std::int64_t epoch = 0;

@@ -137,6 +137,7 @@ void move_start(const store_contents& contents, stored_queue& queue,
       readable = std::min(readable, range.begin);
   }
   queue.expired_until = readable.value;
+  if (readable.value > 0) contents.has_expired_units = true;
   queue.is_compacted = consumers.is_compacted(topic);
   if (queue.is_compacted) {
     kept =
@@ -148,7 +149,8 @@ void move_start(const store_contents& contents, stored_queue& queue,
 }
 
 std::size_t mostly_expired_segments(const store_contents& contents) {
-  auto queues = contents.queues.all();
+  std::vector<std::shared_ptr<stored_queue>> queues;
+  if (contents.has_expired_units) queues = contents.queues.all();
   std::erase_if(queues,
                 [](const auto& one) { return one->expired_until <= one->units.min().value; });
   const auto& log = contents.log;

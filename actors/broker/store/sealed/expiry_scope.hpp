@@ -1,0 +1,36 @@
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "actors/broker/store/sealed/pending_rules.hpp"
+
+namespace cafmq {
+
+/// Selects the queues whose start a round of retention can move. Most queues begin with the log, so
+/// they need a visit only when a segment was deleted, a queue was added or a setting has changed.
+class expiry_scope {
+public:
+  /// Sorted by name. It returns all of them unless `finish_round` has followed the last call.
+  std::vector<std::shared_ptr<stored_queue>> begin_round(const store_contents& contents,
+                                                         const consumer_positions& consumers);
+  void finish_round() { is_finished_ = true; }
+
+private:
+  struct inputs {
+    log_position log_begin;
+    std::chrono::milliseconds retention;
+    std::uint64_t queue_additions;
+    std::set<topic_name> aging; ///< their starts move with time
+
+    bool operator==(const inputs&) const = default;
+  };
+
+  std::optional<inputs> last_;
+  bool is_finished_ = false;
+};
+
+} // namespace cafmq

@@ -1,0 +1,33 @@
+#include <doctest/doctest.h>
+
+#include "actors/broker/store/sealed/expiry_scope.hpp"
+#include "support/retention_stage.hpp"
+
+namespace expiry_scope_test {
+
+using namespace cafmq;
+using namespace cafmq::test;
+
+TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only after a change") {
+  expiry_scope scope;
+  topic_retentions own;
+  const auto visited = [&] {
+    const auto queues = scope.begin_round(*store->contents(), consumer_positions{groups, own});
+    scope.finish_round();
+    return queues.size();
+  };
+  send(batch_of("orders", 0, {"a"}));
+  CHECK(visited() == 1);
+  CHECK(visited() == 0);
+  send(batch_of("other", 0, {"b"}));
+  CHECK(visited() == 2);
+  own[topic_name{"orders"}] = std::chrono::hours{1};
+  CHECK(visited() == 2);
+  CHECK(visited() == 1);
+  own.clear();
+  scope.begin_round(*store->contents(), consumer_positions{groups}); // and fails
+  CHECK(visited() == 2);
+  CHECK(visited() == 0);
+}
+
+} // namespace expiry_scope_test
