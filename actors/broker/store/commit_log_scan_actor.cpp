@@ -16,6 +16,8 @@ namespace {
 /// Cold pulls wait for one step at most.
 constexpr std::int64_t scan_step_bytes_max = std::int64_t{1} << 20;
 constexpr std::int64_t scan_steps_per_second = 8;
+/// A restart repeats this much of a pass at most. A shorter pass writes nothing.
+constexpr std::chrono::seconds scan_save_interval{5};
 
 using scan_handle = typed_handle<store_scanned(scan_store)>;
 
@@ -25,8 +27,9 @@ void commit_log_state::start_scan_if_due() {
   if (scan || !parts.cold_reader || config.scan_bytes_per_second == 0
       || (scan_began && now() - *scan_began < config.scan_interval))
     return;
+  scan = store().begin_scan(!scan_began);
   scan_began = now();
-  scan = store().begin_scan();
+  scan_save_due = now() + scan_save_interval;
   scan_next();
 }
 
@@ -43,6 +46,11 @@ void commit_log_state::scan_next() {
         const auto bytes = scan->commit();
         integrity.scanned_bytes += bytes;
         integrity.scans += scan->is_complete() ? 1 : 0;
+        if (scan->is_over() ? scan->has_saved_position()
+                            : now() >= scan_save_due && !store().refusal()) {
+          scan_save_due = now() + scan_save_interval;
+          post_file_task(scan->position_saver());
+        }
         if (scan->is_over()) return scan.reset();
         const std::chrono::microseconds share{bytes * 1'000'000 / rate};
         self->delayed_send(self, std::max<caf::timespan>(began + share - now(), caf::timespan{0}),

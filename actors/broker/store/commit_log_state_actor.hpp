@@ -134,6 +134,7 @@ struct commit_log_state {
 
   std::shared_ptr<store_scan> scan; // null: none is in progress
   std::optional<caf::actor_clock::time_point> scan_began, last_repair;
+  caf::actor_clock::time_point scan_save_due{};
   integrity_status integrity;
 
   message_store& store() { return *parts.store; }

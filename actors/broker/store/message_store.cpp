@@ -365,8 +365,8 @@ caf::expected<void> message_store::remove_topic(const topic_name& topic) {
   return contents_->queues.remove_topic(topic.value, visible_, begin());
 }
 
-std::shared_ptr<store_scan> message_store::begin_scan() {
-  return std::make_shared<store_scan>(contents_);
+std::shared_ptr<store_scan> message_store::begin_scan(bool resumes) {
+  return std::make_shared<store_scan>(contents_, resumes);
 }
 
 /// What cannot be written stays in memory for the next call.

@@ -93,7 +93,7 @@ public:
     return healed;
   }
 
-  std::shared_ptr<store_scan> begin_scan();
+  std::shared_ptr<store_scan> begin_scan(bool resumes = false);
   /// Writes the units that readers and the scan have corrected. Pre: no burst is open.
   void save_repairs();
 

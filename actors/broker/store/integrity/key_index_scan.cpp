@@ -8,7 +8,7 @@
 
 namespace cafmq {
 
-key_index_scan::key_index_scan(key_index& index) : index_(index) {
+key_index_scan::key_index_scan(key_index& index, log_position from) : index_(index), from_(from) {
   const std::lock_guard lock{index_.mutex_};
   truncations_ = index_.truncations_;
 }
@@ -21,9 +21,12 @@ index_file* key_index_scan::current_file() {
 
 bool key_index_scan::open_next_file() {
   const std::lock_guard lock{index_.mutex_};
-  const auto next =
-    std::ranges::upper_bound(index_.files_, name_, {}, &key_index::named_file::name);
+  auto next = std::ranges::upper_bound(index_.files_, name_, {}, &key_index::named_file::name);
   if (next == index_.files_.end()) return false;
+  for (auto later = std::next(next); later != index_.files_.end() && later->index->count_ > 1
+                                     && later->index->begin_position_ < from_.value;
+       ++later)
+    next = later;
   name_ = next->name;
   file_ = next->index->file();
   next_ = 1;

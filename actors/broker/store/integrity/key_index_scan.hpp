@@ -18,7 +18,8 @@ namespace cafmq {
 /// out, and the same call must follow.
 class key_index_scan {
 public:
-  explicit key_index_scan(key_index& index);
+  /// It skips the files whose records all lie before `from`.
+  explicit key_index_scan(key_index& index, log_position from = {});
 
   /// `keys`: of the next record, which begins at `position`.
   bool compare(log_position position, std::span<const index_key> keys, std::int64_t& budget);
@@ -46,6 +47,7 @@ private:
   void add_missing(const index_key& key);
 
   key_index& index_;
+  log_position from_;
   std::int64_t truncations_ = 0;
   bool has_ended_ = false;
   bool has_unwritten_ = false; ///< entries follow that are only in memory

@@ -1,6 +1,7 @@
 #include "actors/broker/store/integrity/store_scan.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <new>
 #include <utility>
 
@@ -9,12 +10,31 @@
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
+#include "actors/broker/store/queue_reading.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/record_checksum.hpp"
 
 namespace cafmq {
 
 namespace {
+
+constexpr const char* scan_position_path = "scanPosition";
+/// With many queues, nearly each record needs a read of its own from another file.
+constexpr std::int32_t unit_reads_per_step_max = 256;
+
+/// The file is only a hint: the log may have been truncated or replaced since it was written. So
+/// the result is the start of the segment, unless a record is proven to begin at the saved
+/// position.
+log_position saved_scan_position(const store_contents& contents) {
+  const auto stored = contents.directory.read_small(scan_position_path);
+  const auto text = stored ? stored->value_or("") : "";
+  log_position saved;
+  std::from_chars(text.data(), text.data() + text.size(), saved.value);
+  if (saved <= contents.log.begin() || saved.value > contents.log_end) return {};
+  if (const auto found = read_record(contents, saved); found && found->record.position == saved)
+    if (const auto indexed = is_indexed(contents, found->record); indexed && *indexed) return saved;
+  return {saved.value - saved.value % contents.log.segment_bytes()};
+}
 
 /// Otherwise the resident memory of an idle broker would grow to the size of its log.
 void release(const segmented_log& log, log_position from, log_position to) {
@@ -28,13 +48,29 @@ void release(const segmented_log& log, log_position from, log_position to) {
 
 } // namespace
 
-store_scan::store_scan(std::shared_ptr<store_contents> contents)
-    : contents_(std::move(contents)), end_{contents_->log_end.load()}, keys_(contents_->index) {
+store_scan::store_scan(std::shared_ptr<store_contents> contents, bool resumes)
+    : contents_(std::move(contents)),
+      resumed_at_(resumes ? saved_scan_position(*contents_) : log_position{}),
+      has_saved_position_(resumed_at_.value > 0), end_{contents_->log_end.load()},
+      keys_(contents_->index, resumed_at_) {
   contents_->integrity->truncated_to = INT64_MAX;
+}
+
+/// A failed write only makes the next start repeat more.
+std::function<void()> store_scan::position_saver() {
+  has_saved_position_ = !is_over();
+  if (is_over())
+    return
+      [contents = contents_] { static_cast<void>(contents->directory.remove(scan_position_path)); };
+  return [contents = contents_, position = phase_ == phase::retained ? resumed_at_ : next_] {
+    static_cast<void>(
+      contents->directory.write_small(scan_position_path, std::to_string(position.value)));
+  };
 }
 
 void store_scan::step(std::int64_t budget) {
   budget_ = budget;
+  unit_reads_ = 0;
   try {
     while (phase_ == phase::retained && budget_ > 0)
       scan_retained_file();
@@ -51,7 +87,7 @@ void store_scan::scan_retained_file() {
   const auto retained = contents_->sealed.retained.snapshot();
   const auto found = std::ranges::upper_bound(retained->files(), next_, {}, &retained_file::end);
   if (found == retained->files().end()) {
-    next_ = contents_->log.read_begin();
+    next_ = std::max(resumed_at_, contents_->log.read_begin());
     phase_ = phase::log;
     return;
   }
@@ -68,7 +104,7 @@ void store_scan::scan_log() {
   const bool has_keys = contents_->opened_with.message_index_enable;
   std::vector<index_key> keys;
   const auto visit = [&](std::span<const std::uint8_t> bytes, const record_view& record) {
-    if (budget_ <= 0) return false;
+    if (budget_ <= 0 || unit_reads_ == unit_reads_per_step_max) return false;
     const bool is_deleted = deletions.covers(record.topic, record.position);
     keys.clear();
     // Only a checksum proves that the record, and not the index, has the right keys.
@@ -94,6 +130,7 @@ void store_scan::compare_unit(std::span<const std::uint8_t> bytes, const record_
   auto& window = windows_.try_emplace(queue.get(), unit_window{queue}).first->second;
   if (record.offset < window.from || record.offset - window.from >= std::ssize(window.units)) {
     auto read = queue->units.read(record.offset, window_units);
+    ++unit_reads_;
     if (!read || read->empty() || record.offset < queue->units.min()) return;
     window.from = record.offset;
     window.units = std::move(*read);
@@ -109,7 +146,7 @@ std::int64_t store_scan::commit() {
   auto& integrity = *contents_->integrity;
   const log_position truncated{integrity.truncated_to.exchange(INT64_MAX)};
   const auto gaps = std::exchange(gaps_, {});
-  if (phase_ != phase::retained && truncated < next_) {
+  if (truncated < (phase_ == phase::retained ? resumed_at_ : next_)) {
     phase_ = phase::abandoned;
     return bytes_read_;
   }
@@ -117,7 +154,8 @@ std::int64_t store_scan::commit() {
   for (const auto& gap : gaps)
     if (gap.begin >= contents_->log.begin() && !is_sound_at(*contents_, gap.begin))
       contents_->damage.add(gap);
-  if (phase_ != phase::retained)
+  // What an earlier process has compared may have been corrupted since.
+  if (phase_ != phase::retained && resumed_at_.value == 0)
     integrity.compared_until = std::max(integrity.compared_until.load(), next_.value);
   return bytes_read_;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -17,13 +18,18 @@ namespace cafmq {
 /// `step` may run in any thread. The writer calls the other functions, between steps.
 class store_scan {
 public:
-  explicit store_scan(std::shared_ptr<store_contents> contents);
+  /// `resumes`: the log is read from the position that an interrupted pass has saved.
+  store_scan(std::shared_ptr<store_contents> contents, bool resumes);
 
   /// Reads about `budget` bytes, and at least one record or retained file.
   void step(std::int64_t budget);
   /// Notes the corruption that the last step has found, unless the log was truncated or repaired
   /// meanwhile. Returns the bytes that the step has read.
   std::int64_t commit();
+  /// A task for any thread, which saves the position, or deletes it if the pass is over.
+  std::function<void()> position_saver();
+  /// Whether the store may have a saved position.
+  bool has_saved_position() const { return has_saved_position_; }
   bool is_over() const { return phase_ == phase::complete || phase_ == phase::abandoned; }
   bool is_complete() const { return phase_ == phase::complete; }
 
@@ -43,10 +49,13 @@ private:
 
   std::shared_ptr<store_contents> contents_;
   phase phase_ = phase::retained;
+  log_position resumed_at_; ///< 0: the pass covers the whole log
+  bool has_saved_position_ = false;
   log_position next_;
   log_position end_;
   std::int64_t budget_ = 0;
   std::int64_t bytes_read_ = 0;
+  std::int32_t unit_reads_ = 0; ///< in this step
   std::vector<log_gap> gaps_;
   key_index_scan keys_;
   std::map<const stored_queue*, unit_window> windows_;

@@ -293,4 +293,44 @@ TEST_CASE_FIXTURE(scanned_store, "store_view: properties are read up to a corrup
   CHECK(read_at({{1}, {4}, {count - 1}, {count}}) == 3);
 }
 
+TEST_CASE_FIXTURE(scanned_store,
+                  "store_scan: a pass goes on across restarts, and then begins anew") {
+  open();
+  const auto whole = scan(200);
+  const auto run = [&](int steps_max) {
+    restart();
+    const auto pass = store->begin_scan(true);
+    int steps = 0;
+    for (; steps < steps_max && !pass->is_over(); ++steps) {
+      pass->step(200);
+      pass->commit();
+    }
+    pass->position_saver()();
+    CHECK(repairs() == 0);
+    return steps;
+  };
+  CHECK(run(whole / 2) == whole / 2);
+  CHECK(run(whole) < whole - 2);
+  CHECK(store->contents()->integrity->compared_until == 0);
+  CHECK(run(2 * whole) == whole);
+}
+
+TEST_CASE_FIXTURE(scanned_store, "store_scan: no saved position makes it report corruption") {
+  open();
+  texts positions{"", "-7", "text", "99999999999999999999"};
+  for (const auto& one : receipts)
+    for (const auto shift : {0, 1, 100'000})
+      positions.push_back(std::to_string(one.first_position.value + shift));
+  for (const auto& position : positions) {
+    CAPTURE(position);
+    REQUIRE(store->contents()->directory.write_small("scanPosition", position));
+    const auto pass = store->begin_scan(true);
+    pass->step(INT32_MAX);
+    pass->commit();
+    CHECK(pass->is_complete());
+    CHECK(store->damage().all().empty());
+    CHECK(repairs() == 0);
+  }
+}
+
 } // namespace store_scan_test
