@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -105,6 +106,11 @@ using metadata_listener_handle =
   typed_handle<void(metadata_learned), metadata_taken(follow_metadata_log),
                void(retention_applied)>;
 
+/// To the metadata store. Response: `all_progress`, of the groups with offsets in these topics.
+struct get_topic_progress {
+  std::set<topic_name> topics;
+};
+
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::append_metadata)
@@ -118,3 +124,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::follow_metadata_log)
 CAFMQ_LOCAL_MESSAGE(cafmq::metadata_log_changed)
 CAFMQ_LOCAL_MESSAGE(cafmq::retention_applied)
 CAFMQ_LOCAL_MESSAGE(cafmq::metadata_learned)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_topic_progress)

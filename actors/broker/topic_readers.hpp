@@ -18,6 +18,10 @@ public:
     const auto found = topics_.find(group);
     return found == topics_.end() ? std::set<topic_name>{} : found->second;
   }
+  std::set<group_name> groups_of(const topic_name& topic) const {
+    const auto found = groups_.find(topic);
+    return found == groups_.end() ? std::set<group_name>{} : found->second;
+  }
   /// Returns the topics that it has read.
   std::set<topic_name> remove(const group_name& group) { return unlink(group, topics_, groups_); }
   void remove(const topic_name& topic) { unlink(topic, groups_, topics_); }

@@ -34,7 +34,12 @@ void start_groups_in_added_queues(pointer self, const topic_changes& changes,
         before != nullptr && is_of_applications(topic.topic, broker.config))
       std::ranges::move(added_queues(before, topic), std::back_inserter(added));
   if (added.empty()) return save({});
-  make_request(self, broker.parts.metadata_store, caf::infinite, get_all_progress{})
+  get_topic_progress query;
+  for (const auto& one : added)
+    query.topics.insert(one.queue.topic);
+  using progress_source = typed_handle<all_progress(get_topic_progress)>;
+  make_request(self, caf::actor_cast<progress_source>(broker.parts.metadata_store), caf::infinite,
+               std::move(query))
     .then(
       [=, topics = broker.topics](const all_progress& all) {
         if (self->state.topics != topics) return;

@@ -185,6 +185,11 @@ committed_offsets look_up(pointer self, const look_up_offsets& query) {
   return result;
 }
 
+const metadata_tables& settled_tables(pointer self) {
+  keep_epoch(self);
+  return self->state.parts.tables;
+}
+
 void complete_log(pointer self) {
   auto& parts = self->state.parts;
   parts.identity.is_replaced = false;
@@ -246,9 +251,9 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const await_copy& request) { return hand_over_to(self, request.member); },
     [=](save_owners& changed) { change(self, std::move(changed)); },
     [=](const save_popped& all) { change(self, parts->tables.changes_to(all, parts->clock())); },
-    [=](const get_all_progress&) {
-      keep_epoch(self);
-      return all_progress{parts->tables.progress()};
+    [=](const get_all_progress&) { return all_progress{settled_tables(self).progress()}; },
+    [=](const get_topic_progress& of) {
+      return all_progress{settled_tables(self).progress_in(of.topics)};
     },
     [=](const merge_progress& theirs) { return merge(self, theirs); },
     [=](const save_members& request) { return keep_members(self, request); },

@@ -44,7 +44,7 @@ using inbox =
                   offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
                   void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
                   metadata_saved(save_site_role), void(save_broadcast_member),
-                  broadcast_members(load_broadcast_members),
+                  broadcast_members(load_broadcast_members), all_progress(get_topic_progress),
                   broadcast_member_list(list_broadcast_members),
                   broadcast_start_checked(check_broadcast_start), void(add_broadcast_queues)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;

@@ -34,8 +34,10 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
       popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)),
       log_id_(std::move(offsets.log_id)), settings_{std::move(offsets.shared_settings)} {
   owners_ = take_saved_locks(offsets_others_, offsets_version_);
-  for (auto& [owner, queues] : offsets.offsets)
+  for (auto& [owner, queues] : offsets.offsets) {
     offsets_[owner.group][owner.topic] = std::move(queues);
+    readers_.add(owner.group, owner.topic);
+  }
 }
 
 wall_time_ms metadata_tables::created_at(const topic_name& topic) const {
@@ -115,6 +117,7 @@ bool metadata_tables::set_offsets(const save_offsets& changed) {
     if (offset.value < 0) continue;
     if (is_other_topic(history.topic_created, created_at(queue.topic))) continue;
     auto [known, is_new] = offsets_[changed.group][queue.topic].try_emplace(queue.id, offset);
+    if (is_new) readers_.add(changed.group, queue.topic);
     is_changed |= is_new || known->second != offset;
     known->second = offset;
   }
@@ -147,8 +150,10 @@ bool metadata_tables::forget(const forget_offsets& what) {
     return found != offsets_.end() && found->second.erase(what.topic) > 0;
   }
   std::size_t dropped = 0;
-  for (auto& [group, topics] : offsets_)
-    dropped += topics.erase(what.topic);
+  for (const auto& group : readers_.groups_of(what.topic))
+    if (const auto found = offsets_.find(group); found != offsets_.end())
+      dropped += found->second.erase(what.topic);
+  readers_.remove(what.topic);
   for (auto& [group, owners] : owners_)
     dropped += std::erase_if(
       owners, [&](const auto& one) { return one.queue.topic == what.topic && !one.is_locked; });
@@ -159,6 +164,18 @@ bool metadata_tables::forget(const forget_offsets& what) {
 bool metadata_tables::has_offsets(const group_name& group, const topic_name& topic) const {
   const auto found = offsets_.find(group);
   return found != offsets_.end() && found->second.contains(topic);
+}
+
+std::vector<group_progress> metadata_tables::progress_in(const std::set<topic_name>& topics) const {
+  std::set<group_name> groups;
+  for (const auto& topic : topics)
+    for (const auto& group : readers_.groups_of(topic))
+      if (has_offsets(group, topic)) groups.insert(group);
+  std::vector<group_progress> result;
+  result.reserve(groups.size());
+  for (const auto& group : groups)
+    result.push_back(progress_of(group));
+  return result;
 }
 
 std::size_t metadata_tables::count_light_offsets() const {
@@ -222,6 +239,7 @@ bool metadata_tables::take_progress(const group_progress& progress) {
   group_offsets now;
   for (const auto& [queue, offset, history] : progress.offsets) {
     now[queue.topic][queue.id] = offset;
+    readers_.add(progress.group, queue.topic);
     log_epoch_ = history.log_epoch;
   }
   auto is_changed = set_owners({progress.group, progress.owners});
@@ -270,6 +288,7 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
 
 void metadata_tables::take_delays(const delays_document& known) {
   if (known.offsets.empty()) return;
+  readers_.add({std::string{schedule_group}}, {std::string{schedule_topic}});
   auto& queues = offsets_[{std::string{schedule_group}}][{std::string{schedule_topic}}];
   for (const auto& [level, offset] : known.offsets) {
     auto& here = queues[{level - 1}];

@@ -9,6 +9,7 @@
 
 #include "actors/broker/cut_table.hpp"
 #include "actors/broker/log_past.hpp"
+#include "actors/broker/topic_readers.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
@@ -82,6 +83,7 @@ public:
   bool forget_group(const group_name& group) {
     owners_.erase(group);
     cuts_.forget(group);
+    readers_.remove(group);
     popped_.erase(group);
     return offsets_.erase(group) > 0;
   }
@@ -99,6 +101,8 @@ public:
   group_progress progress_of(const group_name& group) const;
   /// Of all groups, sorted by name.
   std::vector<group_progress> progress() const;
+  /// Likewise, of those that have offsets in one of these topics.
+  std::vector<group_progress> progress_in(const std::set<topic_name>& topics) const;
   /// `progress`, and `key_copy_group` at the start of each compacted topic whose keys a drain has
   /// yet to copy, from this broker or to it.
   std::vector<group_progress> progress_for_retention() const;
@@ -153,6 +157,7 @@ private:
   data_version offsets_version_;
   std::string offsets_others_;
   std::map<group_name, group_offsets> offsets_;
+  topic_readers readers_; ///< all pairs of `offsets_`, and some former ones
   std::map<group_name, std::vector<queue_owner>> owners_; ///< none is empty
   std::int64_t log_epoch_ = 0;
   std::map<group_name, std::vector<pop_progress>> popped_; ///< no list is empty
