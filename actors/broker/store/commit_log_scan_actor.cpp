@@ -24,8 +24,9 @@ using scan_handle = typed_handle<store_scanned(scan_store)>;
 } // namespace
 
 void commit_log_state::start_scan_if_due() {
-  if (scan || !parts.cold_reader || config.scan_bytes_per_second == 0
-      || (scan_began && now() - *scan_began < config.scan_interval))
+  if (scan || !parts.cold_reader || config.scan_bytes_per_second == 0) return;
+  if (!store().contents()->index.take_corruption() && scan_began
+      && now() - *scan_began < config.scan_interval)
     return;
   scan = store().begin_scan(!scan_began);
   scan_began = now();

@@ -32,8 +32,9 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
     const auto newest = contents.newest_time.load(std::memory_order_relaxed);
     const auto born = std::max<wall_time_ms>(0, first.born_timestamp); // any number, from a client
     const auto hash = index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value))));
-    auto found = contents.index.find(
-      {hash, std::min(newest, born) - looked_back_max, INT64_MAX, same_hash_max, chain_steps_max});
+    // Not verified: sends wait for it, and a miss costs only a duplicate.
+    auto found = contents.index.find({hash, std::min(newest, born) - looked_back_max, INT64_MAX,
+                                      same_hash_max, chain_steps_max, false});
     if (!found) return {};
     // A former master's last deliveries are at the end of the log, whatever its clock said.
     if (batch.was_accepted)

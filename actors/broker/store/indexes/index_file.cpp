@@ -1,9 +1,11 @@
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "actors/broker/store/indexes/key_index.hpp"
 #include "actors/broker/store/indexes/key_index_format.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/codec/crc32.hpp"
 
 // One file of the key index, and its chains of entries.
 
@@ -11,7 +13,10 @@ namespace cafmq {
 
 namespace {
 
+using index_format::block_of_entry;
+using index_format::block_of_slot;
 using index_format::decode_entry;
+using index_format::entries_per_block;
 using index_format::entry_at;
 using index_format::entry_bytes;
 using index_format::header_bytes;
@@ -21,6 +26,7 @@ using index_format::slots_per_page;
 /// Entries that gather in memory before they are written.
 constexpr std::size_t entries_worth_writing = 8192;
 constexpr std::int32_t entries_per_read = 65'536;
+static_assert(entries_per_read % entries_per_block == 0);
 
 caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot) {
   std::array<std::uint8_t, slot_bytes> bytes;
@@ -45,6 +51,12 @@ caf::expected<void> index_chain::find(const index_query& query,
                                       std::vector<log_position>& found) const {
   for (const auto& e : unwritten)
     if (!take(e, begin_time, query, found)) return caf::unit;
+  auto verified = SIZE_MAX;
+  const auto enter_block = [&](std::size_t block) -> caf::expected<void> {
+    if (!verify || std::exchange(verified, block) == block) return caf::unit;
+    return verify(block);
+  };
+  if (auto intact = enter_block(block_of_slot(slot)); !intact) return intact;
   auto number = newest.value_or(0);
   if (!newest) {
     auto stored = read_slot(*file, slot);
@@ -52,9 +64,11 @@ caf::expected<void> index_chain::find(const index_query& query,
     number = *stored;
   }
   while (number > 0 && number < written) {
+    if (auto intact = enter_block(block_of_entry(config, number)); !intact) return intact;
     std::array<std::uint8_t, entry_bytes> bytes;
     if (auto done = file->read(entry_at(config, number), bytes); !done) return done.error();
     auto e = decode_entry(bytes.data());
+    if (verify && index_format::slot_of(config, e.hash) != slot) return corrupt_index();
     if (!take(e, begin_time, query, found) || e.older >= number) break;
     number = e.older;
   }
@@ -62,7 +76,32 @@ caf::expected<void> index_chain::find(const index_query& query,
 }
 
 index_file::index_file(store_file_ptr file, const key_index_config& config)
-    : file_(std::move(file)), config_(config) {}
+    : file_(std::move(file)), config_(config) {
+  const std::vector<std::uint8_t> zeros(slots_per_page * slot_bytes);
+  auto& pages = checksums_.blocks;
+  pages.assign(index_format::slot_blocks(config_), crc32(zeros));
+  pages.back() = crc32({zeros.data(), static_cast<std::size_t>(range_of(pages.size() - 1).bytes)});
+}
+
+index_file::checked_range index_file::range_of(std::size_t block) const {
+  const auto pages = index_format::slot_blocks(config_);
+  if (block < pages) {
+    if (slots_) return {};
+    const auto first = static_cast<std::int32_t>(block) * slots_per_page;
+    return {index_format::slot_at(first),
+            std::min(slots_per_page, config_.slots - first) * slot_bytes, checksums_.of(block)};
+  }
+  const auto first = 1 + static_cast<std::int32_t>(block - pages) * entries_per_block;
+  if (first >= written_) return {};
+  return {entry_at(config_, first), std::min(entries_per_block, written_ - first) * entry_bytes,
+          checksums_.of(block)};
+}
+
+caf::expected<std::uint32_t> index_file::read_crc(const checked_range& range) const {
+  std::vector<std::uint8_t> bytes(static_cast<std::size_t>(range.bytes));
+  if (auto done = file_->read(range.at, bytes); !done) return done.error();
+  return crc32(bytes);
+}
 
 caf::expected<void> index_file::load_header() {
   std::array<std::uint8_t, header_bytes> bytes;
@@ -74,6 +113,7 @@ caf::expected<void> index_file::load_header() {
   used_slots_ = load_big_endian<std::int32_t>(bytes.data() + 32);
   count_ = std::clamp(load_big_endian<std::int32_t>(bytes.data() + 36), 1, config_.entries);
   written_ = count_;
+  checksums_ = {};
   return caf::unit;
 }
 
@@ -91,6 +131,10 @@ caf::expected<void> index_file::load_slots() {
     auto bytes = std::span{page}.first(static_cast<std::size_t>(count * slot_bytes));
     if (auto done = file_->read(header_bytes + slot_bytes * first, bytes); !done)
       return done.error();
+    const auto crc = crc32(bytes), expected = checksums_.of(block_of_slot(first));
+    // New entries would link to what a corrupt slot says.
+    if (expected != index_checksums::unknown && crc != expected) return truncate({INT64_MAX});
+    checksums_.set(block_of_slot(first), crc);
     for (std::int32_t i = 0; i < count; ++i)
       if (auto number = load_big_endian<std::int32_t>(page.data() + i * slot_bytes);
           number > 0 && number < count_)
@@ -139,7 +183,17 @@ caf::expected<void> index_file::write_entries() {
     to += entry_bytes;
   }
   if (auto done = file_->write(entry_at(config_, written_), bytes); !done) return done.error();
-  written_ = count_;
+  for (std::span<const std::uint8_t> rest{bytes}; written_ < count_;) {
+    const auto block = block_of_entry(config_, written_);
+    const auto before = (written_ - 1) % entries_per_block;
+    const auto count = std::min(entries_per_block - before, count_ - written_);
+    const auto part = rest.first(static_cast<std::size_t>(count * entry_bytes));
+    if (before == 0 || checksums_.of(block) != index_checksums::unknown)
+      checksums_.set(block, crc32(part, before == 0 ? 0 : checksums_.of(block)));
+    rest = rest.subspan(part.size());
+    written_ += count;
+  }
+  has_unsaved_checksums = true;
   tail_.clear();
   return caf::unit;
 }
@@ -159,6 +213,7 @@ std::vector<std::uint8_t> index_file::take_page(std::size_t& page) {
   for (std::int32_t i = 0; i < count; ++i)
     store_big_endian(bytes.data() + i * slot_bytes,
                      slots_[static_cast<std::size_t>(first) + static_cast<std::size_t>(i)]);
+  if (count > 0) checksums_.set(page, crc32(bytes));
   return bytes;
 }
 
@@ -195,6 +250,22 @@ caf::expected<index_chain> index_file::chain(std::int32_t hash) const {
   return result;
 }
 
+/// `bytes` begin with entry `first`, and with a block. The entries from `kept` on are dropped.
+void index_file::truncate_checksums(std::int32_t first, std::span<const std::uint8_t> bytes,
+                                    std::int32_t kept) {
+  for (; !bytes.empty() && first <= kept; first += entries_per_block) {
+    const auto block = block_of_entry(config_, first);
+    const auto range = range_of(block);
+    const auto whole = bytes.first(static_cast<std::size_t>(range.bytes));
+    bytes = bytes.subspan(whole.size());
+    auto crc = crc32(whole);
+    checksums_.has_wrong_slots |= range.crc != index_checksums::unknown && range.crc != crc;
+    if (const auto left = (kept - first) * entry_bytes; left < range.bytes)
+      crc = crc32(whole.first(static_cast<std::size_t>(left)));
+    checksums_.set(block, crc);
+  }
+}
+
 caf::expected<void> index_file::truncate(log_position end) {
   if (auto written = write_entries(); !written) return written; // so that all are in the file
   make_slots();
@@ -227,7 +298,9 @@ caf::expected<void> index_file::truncate(log_position end) {
       end_position_ = e.position;
       end_time_ = begin_time_ + e.seconds * 1000ll;
     }
+    truncate_checksums(first, {bytes.data(), static_cast<std::size_t>(count * entry_bytes)}, kept);
   }
+  has_unsaved_checksums = true;
   count_ = written_ = kept;
   if (count_ == 1) begin_time_ = end_time_ = begin_position_ = end_position_ = 0;
   return caf::unit;

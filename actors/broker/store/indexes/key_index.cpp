@@ -39,7 +39,54 @@ caf::expected<void> key_index::load() {
     if (auto loaded = index->load_header(); !loaded) return loaded.error();
     files_.push_back({found.name, std::move(index)});
   }
+  load_checksums();
   return load_repaired();
+}
+
+/// Those that are lost are computed again by the next scan.
+void key_index::load_checksums() {
+  const auto listed = directory_.files(checksums_folder());
+  if (!listed) return;
+  for (const auto& found : *listed) {
+    const auto path = checksums_folder() + "/" + found.name;
+    const auto file = std::ranges::find(files_, found.name, &named_file::name);
+    const auto text = directory_.read_small(path);
+    std::optional<index_checksums> sums;
+    if (file != files_.end() && text)
+      sums = decode_index_checksums(text->value_or(""), file->index->header());
+    if (sums)
+      file->index->checksums() = std::move(*sums);
+    else
+      static_cast<void>(directory_.remove(path));
+  }
+}
+
+void key_index::save_checksums() {
+  const std::lock_guard files{files_mutex_};
+  std::erase_if(synced_checksums_, [this](const auto& one) {
+    return static_cast<bool>(
+      directory_.write_small(checksums_folder() + "/" + one.first, one.second));
+  });
+}
+
+caf::expected<void> key_index::remove_checksums(const std::string& name) {
+  written_checksums_.erase(name);
+  synced_checksums_.erase(name);
+  return directory_.remove(checksums_folder() + "/" + name);
+}
+
+caf::expected<void> key_index::verify(const index_file& index, std::size_t block) const {
+  // The second attempt keeps the lock, because the writer may have changed the block.
+  for (const bool keeps_lock : {false, true}) {
+    std::unique_lock lock{mutex_};
+    const auto range = index.range_of(block);
+    if (range.crc == index_checksums::unknown) return caf::unit;
+    if (!keeps_lock) lock.unlock();
+    const auto crc = index.read_crc(range);
+    if (!crc) return crc.error();
+    if (*crc == range.crc) return caf::unit;
+  }
+  return corrupt_index();
 }
 
 /// A line for each key: hash, log position and store time. The scan adds those that are lost.
@@ -167,14 +214,21 @@ caf::expected<void> key_index::catch_up() {
 }
 
 /// Slots may name newer entries than the header counts. A recovery makes them anew.
-caf::expected<void> key_index::write_file(index_file& index) {
+caf::expected<void> key_index::write_file(const named_file& named) {
+  auto& index = *named.index;
   std::unique_lock lock{mutex_};
-  if (!index.has_slots()) return caf::unit;
+  if (!index.has_slots() && !index.has_unsaved_checksums) return caf::unit;
   if (auto written = index.write_entries(); !written) return written;
   const auto header = index.header();
   const bool is_closed = files_.back().index.get() != &index;
+  auto sums = index.checksums();
+  // The keys of corrupt entries must be saved before these count as intact.
+  const bool saves_sums = !has_unsaved_repairs_;
+  bool has_changed = std::exchange(index.has_unsaved_checksums, !saves_sums);
   for (std::size_t page = 0;; ++page) {
-    const auto bytes = index.take_page(page);
+    const auto bytes = index.has_slots() ? index.take_page(page) : std::vector<std::uint8_t>{};
+    if (!bytes.empty()) sums.set(page, index.checksums().of(page));
+    has_changed |= !bytes.empty();
     lock.unlock();
     if (bytes.empty()) break;
     auto done = index.file()->write(
@@ -184,8 +238,12 @@ caf::expected<void> key_index::write_file(index_file& index) {
     index.return_page(page);
     return done;
   }
-  if (auto done = index.file()->write(0, header); !done) return done;
+  auto done = index.file()->write(0, header);
+  if (done && has_changed && saves_sums)
+    written_checksums_[named.name] = encode_index_checksums(sums, header);
   lock.lock();
+  index.has_unsaved_checksums |= !done;
+  if (!done) return done;
   written_.files.push_back(index.file());
   if (is_closed) index.forget_slots();
   return caf::unit;
@@ -198,7 +256,7 @@ caf::expected<void> key_index::write_files() {
   const auto all = files_;
   lock.unlock();
   for (const auto& one : all)
-    if (auto written = write_file(*one.index); !written) return written;
+    if (auto written = write_file(one); !written) return written;
   return caf::unit;
 }
 
@@ -208,6 +266,9 @@ caf::expected<void> key_index::write_out() {
 }
 
 key_index::written_files key_index::take_written_files() {
+  const std::lock_guard files{files_mutex_};
+  for (auto& [name, text] : std::exchange(written_checksums_, {}))
+    synced_checksums_[name] = std::move(text);
   const std::lock_guard lock{mutex_};
   return std::exchange(written_, {});
 }
@@ -223,12 +284,14 @@ caf::expected<void> key_index::truncate(log_position end) {
   while (!files_.empty()
          && (end.value == 0 || files_.back().index->begin_position() >= end.value
              || files_.back().index->end_time() == 0)) {
+    if (auto removed = remove_checksums(files_.back().name); !removed) return removed;
     if (auto removed = directory_.remove(folder_ + "/" + files_.back().name); !removed)
       return removed.error();
     files_.pop_back();
   }
   slots_loaded_ = false;
   if (files_.empty()) return caf::unit;
+  if (auto removed = remove_checksums(files_.back().name); !removed) return removed;
   slots_loaded_ = true;
   return files_.back().index->truncate(end);
 }
@@ -241,6 +304,7 @@ caf::expected<void> key_index::expire(log_position begin) {
   while (files_.size() > 1 && files_.front().index->end_position() < begin.value) {
     auto oldest = files_.front();
     lock.unlock();
+    if (auto removed = remove_checksums(oldest.name); !removed) return removed;
     if (auto removed = directory_.remove(folder_ + "/" + oldest.name); !removed) return removed;
     lock.lock();
     files_.erase(files_.begin());
@@ -257,11 +321,14 @@ caf::expected<std::vector<index_chain>> key_index::chains(const index_query& que
   std::vector<index_chain> result;
   for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
     const auto& index = *file->index;
+    if (query.verifies && file->index->checksums().has_wrong_slots) return corrupt_index();
     if (index.end_time() == 0) continue; // it is empty
     // After a truncation the end time is cut to seconds.
     if (index.begin_time() <= query.end && index.end_time() + 999 >= query.begin) {
       auto chain = index.chain(query.hash);
       if (!chain) return chain.error();
+      if (query.verifies)
+        chain->verify = [this, of = file->index](std::size_t block) { return verify(*of, block); };
       result.push_back(std::move(*chain));
     }
     if (index.begin_time() < query.begin) break;
@@ -279,12 +346,16 @@ caf::expected<std::vector<log_position>> key_index::find(std::int32_t hash, wall
 }
 
 caf::expected<std::vector<log_position>> key_index::find(const index_query& query) const {
+  const auto noted = [this](const caf::error& why) {
+    if (code_of(why) == errc::store_corrupt) has_corruption_ = true;
+    return why;
+  };
   auto taken = chains(query);
-  if (!taken) return taken.error();
+  if (!taken) return noted(taken.error());
   std::vector<log_position> found;
   for (const auto& chain : *taken) {
     if (found.size() >= query.count_max || query.steps_left < 0) break;
-    if (auto searched = chain.find(query, found); !searched) return searched.error();
+    if (auto searched = chain.find(query, found); !searched) return noted(searched.error());
   }
   {
     std::lock_guard lock{mutex_};
@@ -321,6 +392,12 @@ caf::error too_long_search() {
   return make_error(errc::invalid_parameter,
                     "the search by key has examined " + std::to_string(index_query{}.steps_left)
                       + " index entries, which is the limit; search by time or offset instead");
+}
+
+caf::error corrupt_index() {
+  return make_error(errc::store_corrupt,
+                    "the key index is corrupt, so the result is unknown; try again when the "
+                    "background scan has repaired it (store.scanBytesPerSecond)");
 }
 
 std::string index_file_name(wall_time_ms now) {

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <atomic>
 #include <caf/expected.hpp>
 #include <cstdint>
 #include <cstdlib>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -11,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/store/indexes/index_checksums.hpp"
 #include "actors/broker/store/store_directory.hpp"
 #include "messages/ids.hpp"
 
@@ -29,6 +32,8 @@ struct index_query {
   std::size_t count_max = 0;
   /// Entries of any hash that it may still examine. Below 0: it has stopped at this limit.
   mutable std::int64_t steps_left = 1 << 20;
+  /// Whether corruption is an error, or may hide entries.
+  bool verifies = true;
 };
 
 /// The entries of one slot of an index file, newest first, as they stood when it was taken.
@@ -51,6 +56,8 @@ struct index_chain {
   std::int32_t written = 1;           ///< entries below are in the file
   std::vector<entry> unwritten;       ///< the others, newest first
   std::optional<std::int32_t> newest; ///< of those in the file; nullopt: the slot there tells
+  /// Is called before a block of `index_checksums` is read. Null: nothing is verified.
+  std::function<caf::expected<void>(std::size_t block)> verify;
 
   /// Adds the positions that are asked for, newest first, until `found` holds `count_max`.
   caf::expected<void> find(const index_query& query, std::vector<log_position>& found) const;
@@ -101,6 +108,21 @@ public:
   /// Gives the slots' memory back, once the file is full and written.
   void forget_slots() { slots_.reset(); }
 
+  /// The written bytes of a block, and their CRC. There are none for slots that are in memory.
+  struct checked_range {
+    std::int64_t at = 0;
+    std::int64_t bytes = 0;
+    std::uint32_t crc = index_checksums::unknown;
+
+    bool operator==(const checked_range&) const = default;
+  };
+  checked_range range_of(std::size_t block) const;
+  /// Needs no lock.
+  caf::expected<std::uint32_t> read_crc(const checked_range& range) const;
+  index_checksums& checksums() { return checksums_; }
+  /// Whether they have changed, or were never saved.
+  bool has_unsaved_checksums = false;
+
 private:
   friend class key_index_scan;
 
@@ -109,6 +131,8 @@ private:
   };
 
   void make_slots();
+  void truncate_checksums(std::int32_t first, std::span<const std::uint8_t> bytes,
+                          std::int32_t kept);
   void set_slot(std::int32_t slot, std::int32_t number);
 
   store_file_ptr file_;
@@ -121,6 +145,7 @@ private:
   std::unique_ptr<std::int32_t[], release> slots_; // zero pages cost nothing until they are used
   std::vector<bool> dirty_pages_;                  // of slots, 1024 each
   std::vector<index_chain::entry> tail_;
+  index_checksums checksums_;
 };
 
 /// A key of a stored message. `hash`: index_hash of the Java hash of `topic#key`.
@@ -162,13 +187,17 @@ public:
   };
   /// For any thread: those since the last call, to be synced.
   written_files take_written_files();
+  /// For any thread, when those are synced. What fails is tried again with the next call.
+  void save_checksums();
+  /// Whether corruption was found since the last call. A scan repairs it.
+  bool take_corruption() const { return has_corruption_.exchange(false); }
   caf::expected<void> truncate(log_position end);
   /// For any thread: files of records before `begin` only go, except the newest. Error: io_error.
   caf::expected<void> expire(log_position begin);
 
   /// For any thread: positions, ascending, without repeats. Records with another key of the same
   /// hash are among them. A long search does not keep `put` waiting. Errors: io_error;
-  /// invalid_parameter, if it runs out of steps.
+  /// invalid_parameter, if it runs out of steps; store_corrupt, if corruption may hide an entry.
   caf::expected<std::vector<log_position>> find(std::int32_t hash, wall_time_ms begin,
                                                 wall_time_ms end, std::size_t count_max) const;
   /// The same, but where it runs out of steps it returns what it has found.
@@ -188,7 +217,13 @@ private:
 
   caf::expected<std::vector<index_chain>> chains(const index_query& query) const;
   caf::expected<void> add_file();
-  caf::expected<void> write_file(index_file& index);
+  caf::expected<void> write_file(const named_file& named);
+  std::string checksums_folder() const { return folder_ + "Checksums"; }
+  void load_checksums();
+  /// Pre: `files_mutex_` is held.
+  caf::expected<void> remove_checksums(const std::string& name);
+  /// Pre: the index is not locked. Errors: io_error, store_corrupt.
+  caf::expected<void> verify(const index_file& index, std::size_t block) const;
   caf::expected<void> load_repaired();
   caf::expected<void> save_repaired();
   caf::expected<void> prepare_newest();
@@ -203,6 +238,9 @@ private:
   std::vector<named_file> files_; // oldest first
   bool slots_loaded_ = false;     // of the newest
   written_files written_;
+  // Encoded, by the name of their index file. `files_mutex_` guards them.
+  std::map<std::string, std::string> written_checksums_, synced_checksums_;
+  mutable std::atomic<bool> has_corruption_ = false;
   std::vector<index_key> waiting_;                  // for a file to be made, in order
   std::multimap<std::int32_t, index_key> repaired_; // by hash
   bool has_unsaved_repairs_ = false;
@@ -212,6 +250,9 @@ private:
 
 /// The error of a search that has run out of steps.
 caf::error too_long_search();
+
+/// The error of a search that has met corruption.
+caf::error corrupt_index();
 
 /// The name of an index file made at `now`: yyyyMMddHHmmssSSS, UTC.
 std::string index_file_name(wall_time_ms now);

@@ -9,12 +9,25 @@ namespace cafmq::index_format {
 
 inline constexpr std::int64_t header_bytes = 40, slot_bytes = 4, entry_bytes = 20;
 inline constexpr std::int64_t seconds_in_entry = 12, older_in_entry = 16;
-inline constexpr std::int32_t slots_per_page = 1024;
+inline constexpr std::int32_t slots_per_page = 1024, entries_per_block = 256;
 
 inline std::int64_t slot_at(std::int32_t slot) { return header_bytes + slot_bytes * slot; }
 
 inline std::int64_t entry_at(const key_index_config& config, std::int32_t number) {
   return slot_at(config.slots) + entry_bytes * number;
+}
+
+// The blocks of `index_checksums`.
+inline std::size_t block_of_slot(std::int32_t slot) {
+  return static_cast<std::size_t>(slot / slots_per_page);
+}
+
+inline std::size_t slot_blocks(const key_index_config& config) {
+  return block_of_slot(config.slots - 1) + 1;
+}
+
+inline std::size_t block_of_entry(const key_index_config& config, std::int32_t number) {
+  return slot_blocks(config) + static_cast<std::size_t>((number - 1) / entries_per_block);
 }
 
 /// A corrupt hash may be negative.

@@ -31,7 +31,50 @@ bool key_index_scan::open_next_file() {
   file_ = next->index->file();
   next_ = 1;
   compared_slots_ = 0;
+  verified_blocks_ = 0;
+  changed_blocks_.try_emplace(name_);
   slots_.clear();
+  return true;
+}
+
+void key_index_scan::renew_checksums() {
+  for (const auto& [name, blocks] : std::exchange(changed_blocks_, {})) {
+    name_ = name;
+    for (const auto block : blocks) {
+      const std::lock_guard lock{index_.mutex_};
+      auto* file = current_file();
+      if (file == nullptr || file->range_of(block).bytes == 0) continue;
+      if (const auto crc = file->read_crc(file->range_of(block))) file->checksums_.set(block, *crc);
+      file->has_unsaved_checksums = true;
+    }
+    const std::lock_guard lock{index_.mutex_};
+    if (auto* file = current_file())
+      file->has_unsaved_checksums |= std::exchange(file->checksums_.has_wrong_slots, false);
+  }
+}
+
+bool key_index_scan::verify_blocks(std::int32_t last_entry, std::int64_t& budget) {
+  for (; verified_blocks_ <= index_format::block_of_entry(index_.config_, last_entry);
+       ++verified_blocks_) {
+    if (budget <= 0) return false;
+    std::unique_lock lock{index_.mutex_};
+    if (current_file() == nullptr) break;
+    const auto file = std::ranges::find(index_.files_, name_, &key_index::named_file::name)->index;
+    const auto range = file->range_of(verified_blocks_);
+    if (range.bytes == 0) continue;
+    lock.unlock();
+    const auto crc = file->read_crc(range);
+    // Entries are charged when they are compared, which follows at once.
+    if (verified_blocks_ < index_format::slot_blocks(index_.config_)) budget -= range.bytes;
+    if (!crc || *crc == range.crc) continue;
+    lock.lock();
+    if (range.crc != index_checksums::unknown || range != file->range_of(verified_blocks_)) {
+      changed_blocks_[name_].insert(verified_blocks_);
+    } else if (current_file() != nullptr) {
+      file->checksums_.set(verified_blocks_, *crc);
+      file->has_unsaved_checksums = true;
+    }
+  }
   return true;
 }
 
@@ -60,6 +103,7 @@ bool key_index_scan::read_ahead(std::int64_t& budget) {
       if (!open_next_file()) break;
       continue;
     }
+    if (!verify_blocks(first + count - 1, budget)) return false;
     std::vector<std::uint8_t> bytes(static_cast<std::size_t>(count * entry_bytes));
     has_ended_ |= !file_->read(entry_at(index_.config_, first), bytes);
     budget -= std::ssize(bytes);
@@ -82,17 +126,19 @@ key_index_scan::entry key_index_scan::take_entry() {
   ahead_.pop_front();
   slots_.resize(static_cast<std::size_t>(index_.config_.slots));
   auto& newest = slots_[static_cast<std::size_t>(slot_of(index_.config_, taken.hash))];
-  if (taken.older != newest) write_number(entry_at(index_.config_, next_) + older_in_entry, newest);
+  if (taken.older != newest) write_field(next_, older_in_entry, newest);
   newest = next_++;
   return taken;
 }
 
 /// It is not synced: the next scan repeats what a power failure undoes.
-void key_index_scan::write_number(std::int64_t at, std::int32_t value) {
+void key_index_scan::write_field(std::int32_t number, std::int64_t field, std::int32_t value) {
+  const auto at = index_format::entry_at(index_.config_, number) + field;
+  changed_blocks_[name_].insert(index_format::block_of_entry(index_.config_, number));
   std::array<std::uint8_t, sizeof value> bytes{};
   store_big_endian(bytes.data(), value);
   const std::lock_guard lock{index_.mutex_};
-  if (current_file() != nullptr && file_->write(at, bytes)) ++repairs_;
+  if (current_file() != nullptr) count_repair(static_cast<bool>(file_->write(at, bytes)));
 }
 
 bool key_index_scan::compare(log_position position, std::span<const index_key> keys,
@@ -115,8 +161,7 @@ bool key_index_scan::compare(log_position position, std::span<const index_key> k
         std::clamp<std::int64_t>((key->store_time - begin_time_) / 1'000, 0, INT32_MAX);
       // Apache's first entry counts from the end of the previous file.
       if (one.seconds != seconds && (next_ > 2 || one.seconds < 0))
-        write_number(entry_at(index_.config_, next_ - 1) + seconds_in_entry,
-                     static_cast<std::int32_t>(seconds));
+        write_field(next_ - 1, seconds_in_entry, static_cast<std::int32_t>(seconds));
       missing.erase(key);
     }
     if (!missing.empty()) read_ahead(unlimited);
@@ -132,20 +177,32 @@ void key_index_scan::add_missing(const index_key& key) {
   constexpr std::size_t added_max = 100'000;
   const std::lock_guard lock{index_.mutex_};
   const auto [first, last] = index_.repaired_.equal_range(key.hash);
-  if (current_file() == nullptr || index_.repaired_.size() >= added_max
-      || key.position.value < index_.files_.front().index->begin_position_
+  if (current_file() == nullptr || key.position.value < index_.files_.front().index->begin_position_
       || std::any_of(first, last,
                      [&](const auto& one) { return one.second.position == key.position; }))
     return;
+  if (index_.repaired_.size() >= added_max) return count_repair(false);
   index_.repaired_.emplace(key.hash, key);
   index_.has_unsaved_repairs_ = true;
   ++repairs_;
 }
 
 bool key_index_scan::finish(std::int64_t& budget) {
+  if (!ahead_.empty()) { // these are newer than the scan, and were not compared with the log
+    auto& blocks = changed_blocks_[name_];
+    blocks.erase(blocks.upper_bound(index_format::block_of_entry(index_.config_, next_)),
+                 blocks.end());
+  }
   while (!ahead_.empty())
     take_entry();
-  return compare_slots(budget);
+  if (!compare_slots(budget)) return false;
+  if (!has_failed_repairs_) renew_checksums();
+  return true;
+}
+
+void key_index_scan::count_repair(bool has_succeeded) {
+  repairs_ += has_succeeded ? 1 : 0;
+  has_failed_repairs_ |= !has_succeeded;
 }
 
 bool key_index_scan::compare_slots(std::int64_t& budget) {
@@ -189,7 +246,8 @@ void key_index_scan::repair_slot(std::int32_t slot, std::int32_t stored) {
   auto* file = current_file();
   if (file == nullptr || (stored >= next_ && stored < file->count_)) return;
   if (!file->slots_) {
-    if (file_->write(index_format::slot_at(slot), bytes)) ++repairs_;
+    changed_blocks_[name_].insert(index_format::block_of_slot(slot));
+    count_repair(static_cast<bool>(file_->write(index_format::slot_at(slot), bytes)));
   } else if (file->slots_[static_cast<std::size_t>(slot)] == stored) {
     file->set_slot(slot, right);
     ++repairs_;

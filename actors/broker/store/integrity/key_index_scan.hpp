@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -12,7 +14,8 @@ namespace cafmq {
 
 /// Follows a scan of the log through the key index, whose entries are in the same order. It
 /// recomputes the hash chains and rewrites the links that differ, and adds the keys that the files
-/// lack. For any one thread. It ends early if the index is truncated or cannot be read.
+/// lack. Then it renews the checksums of what was corrupt. For any one thread. It ends early if the
+/// index is truncated or cannot be read.
 ///
 /// Functions with a `budget` subtract the bytes that they read. If they return false, it has run
 /// out, and the same call must follow.
@@ -43,7 +46,11 @@ private:
   entry take_entry();
   bool compare_slots(std::int64_t& budget);
   void repair_slot(std::int32_t slot, std::int32_t stored);
-  void write_number(std::int64_t at, std::int32_t value);
+  void write_field(std::int32_t number, std::int64_t field, std::int32_t value);
+  /// Notes the corrupt blocks of the current file, and computes the checksums that it lacks.
+  bool verify_blocks(std::int32_t last_entry, std::int64_t& budget);
+  void renew_checksums();
+  void count_repair(bool has_succeeded);
   void add_missing(const index_key& key);
 
   key_index& index_;
@@ -52,6 +59,9 @@ private:
   bool has_ended_ = false;
   bool has_unwritten_ = false; ///< entries follow that are only in memory
   std::int64_t repairs_ = 0;
+  bool has_failed_repairs_ = false;
+  /// Of each file that it has opened: the blocks that are corrupt or rewritten.
+  std::map<std::string, std::set<std::size_t>> changed_blocks_;
 
   // Of the current file.
   std::string name_;
@@ -62,6 +72,7 @@ private:
   std::deque<entry> ahead_;
   std::vector<std::int32_t> slots_; ///< as the entries before `next_` make them
   std::int32_t compared_slots_ = 0;
+  std::size_t verified_blocks_ = 0;
 };
 
 } // namespace cafmq

@@ -56,6 +56,7 @@ caf::expected<void> sync(const flush_job& job) {
   for (const auto& file : derived.index)
     if (auto synced = file->sync(); !synced) return synced;
   if (auto synced = job.contents->directory.sync(derived.queues); !synced) return synced;
+  job.contents->index.save_checksums();
   if (const auto& manifest = job.manifest; manifest && !unwritten) // else the former one holds
     static_cast<void>(manifest->file->save(manifest->contents, manifest->version));
   return caf::unit;

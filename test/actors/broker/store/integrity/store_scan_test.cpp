@@ -64,6 +64,17 @@ struct scanned_store : retention_stage {
     const auto& found = *store->contents()->integrity;
     return found.repaired_entries + found.repaired_files;
   }
+  /// Returns how many queries have reported corruption. The others must find their message.
+  int unknown_keys() {
+    int unknown = 0;
+    for (const auto* topic : {"orders", "other"})
+      for (int i = 0; i < count; ++i) {
+        const auto found = store->view()->query({{topic}, std::to_string(i)});
+        REQUIRE((found ? found->count == 1 : code_of(found.error()) == errc::store_corrupt));
+        unknown += found ? 0 : 1;
+      }
+    return unknown;
+  }
   bool finds_all_keys() {
     for (int i = 0; i < count; ++i) {
       const auto time = receipts[static_cast<std::size_t>(i)].store_timestamp;
@@ -133,7 +144,8 @@ TEST_CASE_FIXTURE(scanned_store, "D33: a corrupt unit loses no message, and is r
   }
 }
 
-TEST_CASE_FIXTURE(scanned_store, "D33: after a scan, a corrupt key index finds every key") {
+TEST_CASE_FIXTURE(scanned_store, "D33: a corrupt key index hides no key, and a scan repairs it") {
+  int reported = 0;
   for (const auto& [name, content] : std::map{original}) {
     if (!name.starts_with("index/")) continue;
     const auto path = name;
@@ -141,12 +153,30 @@ TEST_CASE_FIXTURE(scanned_store, "D33: after a scan, a corrupt key index finds e
       CAPTURE(path);
       CAPTURE(at);
       open_flipped(path, at, static_cast<int>(at / 3 % 8));
+      const bool is_noticed = unknown_keys() > 0;
+      REQUIRE(store->contents()->index.take_corruption() == is_noticed);
+      reported += is_noticed ? 1 : 0;
       scan();
+      REQUIRE(unknown_keys() == 0);
       REQUIRE(finds_all_keys());
       restart();
+      REQUIRE(unknown_keys() == 0);
       REQUIRE(finds_all_keys());
     }
   }
+  CHECK(reported > 0);
+}
+
+TEST_CASE_FIXTURE(scanned_store, "store_scan: the index of an earlier release gets checksums") {
+  REQUIRE(directory.remove("indexChecksums"));
+  open();
+  CHECK(unknown_keys() == 0);
+  scan();
+  CHECK(repairs() == 0);
+  keep();
+  const auto link_of_second_entry = 40 + 4 * config.max_hash_slot_num + 2 * 20 + 19;
+  open_flipped(original.lower_bound("index/")->first, link_of_second_entry, 0);
+  CHECK(unknown_keys() > 0);
 }
 
 TEST_CASE_FIXTURE(scanned_store, "store_scan: a repaired record keeps its keys over a restart") {
