@@ -65,8 +65,6 @@ struct broker_counters {
   std::atomic<bool> has_inherited_transactions{false};
   /// With controllers: their last response named this replica as in sync, so it can be elected.
   std::atomic<bool> is_in_sync{false};
-  /// The broker is being drained, so all that waits for a time is due to be moved.
-  std::atomic<bool> moves_timers{false};
   /// The broker is new, and has not compared its groups with another broker's yet.
   std::atomic<bool> may_lack_groups{false};
 

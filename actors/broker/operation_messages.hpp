@@ -38,6 +38,18 @@ using drain_host_handle =
   extended_handle<broker_handle, void(drain_progressed), settings_changed(change_settings),
                   group_settings_table(get_group_settings)>;
 
+enum class drain_scope : std::uint8_t {
+  everything,
+  rest_of_move, ///< the drain has ended, but its move of delayed messages has not
+};
+
+/// Where delayed messages go, as the log says. It is fixed for the life of their deliverers.
+enum class delivery_mode : std::uint8_t {
+  local,
+  moving,     ///< all go to the target of a drain, whether they are due or not
+  after_move, ///< as `local`, but those that count as delivered may be at another broker
+};
+
 /// Passes timers on to the target.
 using drain_handle = typed_handle<send_receipt(adopt_messages)>;
 

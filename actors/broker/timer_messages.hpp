@@ -18,7 +18,14 @@ struct search_scheduled {
   std::int32_t indexed_max = 0; ///< messages that a key query returns; 0: there is no key index
 };
 
+/// To the timers or the delay levels: deliver what is due, or move all that is stored by now. Then
+/// record the progress, and deliver no more. Response: `deliveries_finished`.
+struct finish_deliveries {};
+struct deliveries_finished {};
+
 } // namespace cafmq
 
+CAFMQ_LOCAL_MESSAGE(cafmq::finish_deliveries)
+CAFMQ_LOCAL_MESSAGE(cafmq::deliveries_finished)
 CAFMQ_LOCAL_MESSAGE(cafmq::search_scheduled)
 CAFMQ_LOCAL_MESSAGE(cafmq::count_timer)

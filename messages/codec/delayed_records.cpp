@@ -307,4 +307,10 @@ std::vector<std::uint8_t> as_moved(const record_view& record) {
   return moved_draft(record, record.topic, record.properties);
 }
 
+bool has_move_mark(std::span<const std::uint8_t> drafts) {
+  const auto first = check_record(drafts);
+  return first.kind == record_kind::valid
+         && !find_property(first.record.properties, moved_from_property).empty();
+}
+
 } // namespace cafmq

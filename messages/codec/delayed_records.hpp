@@ -109,5 +109,8 @@ due_message as_timer(const record_view& waiting, wall_time_ms due);
 
 /// Whether this property makes a message wait, or says that it has waited.
 bool is_spent(std::string_view name);
+/// Whether the first draft says where it was moved from. Only then can a repeated move be told from
+/// a finished record of the same message.
+bool has_move_mark(std::span<const std::uint8_t> drafts);
 
 } // namespace cafmq

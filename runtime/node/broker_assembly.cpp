@@ -140,21 +140,18 @@ std::size_t due_bytes_max(const store_config& store) {
 }
 
 auto delay_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                 const broker_parts& of, const config_follower& live,
+                 const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
-  return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters,
+  return [=, metadata = of.metadata_store, clock = of.clock,
           levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
-          bytes_max = due_bytes_max(config.store)](caf::actor_system& in,
-                                                   const delay_host_handle& broker) {
-    auto settings = live;
-    const bool is_drained = !(settings.has_news() ? settings.take() : config).drain_to.empty();
+          bytes_max = due_bytes_max(config.store)](caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
     auto made =
       spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
                        [view](std::int32_t level) {
                          return view->max({{std::string{schedule_topic}}, {level}});
                        },
-                       bytes_max, [=] { return counters->moves_timers.load(); },
-                       [view] { return view->extent().begin; }, is_drained});
+                       bytes_max, mode == delivery_mode::moving,
+                       [view] { return view->extent().begin; }, mode != delivery_mode::local});
     owned->push_back(made.address());
     return made;
   };
@@ -164,7 +161,7 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
                  const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, clock = of.clock, counters = of.counters, bytes_max = due_bytes_max(config.store)](
-           caf::actor_system& in, const delay_host_handle& broker) {
+           caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
     const local_queue waiting{{std::string{timer_topic}}, {0}};
     const local_queue marks{{std::string{timer_marks_topic}}, {0}};
     auto made = spawn_timer(
@@ -173,7 +170,7 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
            [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
            view->newest_time(), bytes_max, [=](wall_time_ms due) { counters->next_timer = due; },
            [=](log_position position) { return view->end_before(waiting, position); },
-           [=] { return counters->moves_timers.load(); },
+           mode == delivery_mode::moving,
            [=](auto offsets, const auto& visit) {
              return view->read_properties(waiting, offsets, visit);
            }});
@@ -425,7 +422,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);
   };
-  parts.make_delays = {delay_maker(config, view, parts, live, owned_),
+  parts.make_delays = {delay_maker(config, view, parts, owned_),
                        timer_maker(config, view, parts, owned_)};
   parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
   parts.make_drain = spawn_drain;

@@ -264,9 +264,10 @@ void broker_stage::start_broker() {
   };
   parts.stored_queues = [known = seen] { return known->stored_queues; };
   parts.last_stored = [known = seen](const local_queue&) { return known->last_stored; };
-  parts.make_delays = {[known = seen](caf::actor_system& where, const delay_host_handle&) {
-    return where.spawn(deliverer_stand_in, known);
-  }};
+  parts.make_delays = {
+    [known = seen](caf::actor_system& where, const delay_host_handle&, delivery_mode) {
+      return where.spawn(deliverer_stand_in, known);
+    }};
   if (has_keeper)
     parts.make_duty_keeper = [this](caf::actor_system& where, const duty_host_handle& of) {
       host = of;

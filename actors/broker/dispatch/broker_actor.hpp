@@ -90,13 +90,15 @@ struct broker_parts {
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
   /// Called when the broker becomes a master: those that deliver delayed messages. The last one has
   /// the timers.
-  std::vector<std::function<caf::actor(caf::actor_system&, const delay_host_handle&)>> make_delays;
+  std::vector<
+    std::function<caf::actor(caf::actor_system&, const delay_host_handle&, delivery_mode)>>
+    make_delays;
   /// Likewise: who ends transactions. Null: nobody does.
   std::function<transaction_desk_handle(caf::actor_system&, const transaction_host_handle&)>
     make_transactions;
   /// Called when a master has `drainTo`. Null: it cannot be drained.
   std::function<drain_handle(caf::actor_system&, const broker_config&, drain_host_handle,
-                             connector_handle)>
+                             connector_handle, drain_scope)>
     make_drain;
   typed_handle<learner_response(learner_request)> learner_source; ///< null: no learner can copy
 };

@@ -3,12 +3,12 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
+#include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
 #include "actors/broker/timer_messages.hpp"
@@ -18,11 +18,6 @@
 #include "messages/codec/properties.hpp"
 
 namespace cafmq::front_door {
-
-struct delay_desk {
-  std::vector<caf::actor> deliverers; ///< one for each of `make_delays`; null: it died
-  std::set<std::int32_t> told;        ///< levels that they know to be in use
-};
 
 std::shared_ptr<delay_desk> make_delay_desk() { return std::make_shared<delay_desk>(); }
 
@@ -34,9 +29,11 @@ void tend_delays(pointer self) {
   for (std::size_t i = 0; i < desk.deliverers.size(); ++i) {
     auto& one = desk.deliverers[i];
     if (one) continue;
-    one = broker.parts.make_delays[i](self->system(), caf::actor_cast<delay_host_handle>(self));
+    one = broker.parts.make_delays[i](self->system(), caf::actor_cast<delay_host_handle>(self),
+                                      delivery_mode_of(broker));
     self->monitor(one);
   }
+  update_delivery_mode(self);
   // A message may be stored after the deliverer that was told of it has ended.
   if (!broker.parts.stored_end) return;
   if (broker.parts.stored_end({{std::string{timer_topic}}, {0}}).value > 0)
@@ -48,26 +45,28 @@ void tend_delays(pointer self) {
 
 void end_delays(pointer self) {
   auto& desk = *self->state.delays;
-  for (const auto& one : std::exchange(desk.deliverers, {})) {
+  auto former = std::exchange(desk, {});
+  desk.generation = former.generation + 1;
+  former.deliverers.push_back(caf::actor_cast<caf::actor>(former.mover));
+  for (const auto& one : former.deliverers) {
     if (!one) continue;
     self->demonitor(one.address());
     self->send_exit(one, caf::exit_reason::user_shutdown);
   }
-  desk.told.clear();
-}
-
-void wake_delays(pointer self) {
-  for (const auto level : std::exchange(self->state.delays->told, {}))
-    tell_used(self, level);
 }
 
 bool bury_delays(pointer self, const caf::actor_addr& who) {
   auto& desk = *self->state.delays;
+  if (desk.mover && desk.mover.address() == who) {
+    end_delays(self); // they wait for its responses
+    return true;
+  }
   for (auto& one : desk.deliverers) {
     if (!one || one.address() != who) continue;
     log::error("delay-actor-died", "an actor that delivers delayed messages died and is restarted");
     one = nullptr;
     desk.told.clear();
+    if (desk.is_changing_mode) end_delays(self);
     return true;
   }
   return false;
@@ -183,11 +182,12 @@ void recall_by_name(pointer self, const recall_message& wish,
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
   constexpr wall_time_ms too_late = 1'000;
   constexpr std::int32_t found_max = 64;
-  if (may_have_moved_timers(self->state))
-    return make_error(errc::message_not_found, "broker " + self->state.config.broker_name
-                                                 + " moves its timers to "
-                                                 + self->state.config.drain_to
-                                                 + "; use cafmq message recall " + wish.unique_key);
+  if (const auto target = timer_target(self->state);
+      !target.empty() || may_have_moved_timers(self->state))
+    return make_error(errc::message_not_found,
+                      "broker " + self->state.config.broker_name + " moves its timers to "
+                        + (target.empty() ? self->state.config.drain_to : target)
+                        + "; use cafmq message recall " + wish.unique_key);
   if (wish.due > 0 && open_topic(self->state, wish.topic) == nullptr)
     return make_error(errc::topic_not_exist, "topic " + wish.topic.value + " does not exist");
   auto promise = self->make_response_promise<message_recalled>();

@@ -2,19 +2,30 @@
 
 #include <caf/actor_addr.hpp>
 #include <functional>
+#include <set>
+#include <vector>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "messages/scheduled.hpp"
 
 namespace cafmq::front_door {
 
+struct delay_desk {
+  std::vector<caf::actor> deliverers; ///< one for each of `make_delays`; null: it died
+  std::set<std::int32_t> told;        ///< levels that they know to be in use
+  std::uint64_t generation = 0;       ///< counts how often they were ended
+  bool is_changing_mode = false;
+  // Of `delivery_mode::moving`.
+  bool is_confirming_move = false;
+  bool is_move_confirmed = false;
+  drain_handle mover; ///< with `drain_scope::rest_of_move`
+};
+
 std::shared_ptr<delay_desk> make_delay_desk();
 
 /// Starts or ends the delivery of delayed messages, as the duty says now.
 void tend_delays(pointer self);
 void end_delays(pointer self);
-/// Makes the deliverers see at once that their messages are to be moved.
-void wake_delays(pointer self);
 /// False when the dead actor was none of those that deliver them.
 bool bury_delays(pointer self, const caf::actor_addr& who);
 

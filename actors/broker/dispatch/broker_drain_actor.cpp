@@ -6,6 +6,7 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/drain_rules.hpp"
@@ -14,7 +15,6 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
-#include "messages/codec/properties.hpp"
 #include "messages/compaction.hpp"
 #include "messages/names.hpp"
 
@@ -45,13 +45,14 @@ void tend_drain(pointer self) {
   if (desk.actor && (!is_wanted || desk.status.target.value != target)) {
     end_drain(self);
     announce_topics(self);
+    update_delivery_mode(self);
   }
   if (!is_wanted) desk.began_here = duty_of(broker) == broker_duty::leading;
   if (!is_wanted || desk.actor || !broker.parts.make_drain) return;
   desk.status = {.phase = drain_phase::preparing, .target = {target}};
   desk.actor =
     broker.parts.make_drain(self->system(), broker.config, caf::actor_cast<drain_host_handle>(self),
-                            broker.parts.connector);
+                            broker.parts.connector, drain_scope::everything);
   self->monitor(desk.actor);
 }
 
@@ -59,7 +60,6 @@ void end_drain(pointer self) {
   auto& broker = self->state;
   const auto former = std::exchange(*broker.drain, {});
   if (!former.actor) return;
-  broker.parts.counters->moves_timers = false;
   self->demonitor(former.actor.address());
   self->send_exit(former.actor, caf::exit_reason::user_shutdown);
 }
@@ -76,11 +76,9 @@ void take_progress_of_drain(pointer self, drain_progressed& news) {
   auto& desk = *broker.drain;
   if (!desk.actor || self->current_sender() != desk.actor.address()) return;
   const auto before = std::exchange(desk.status, std::move(news.status));
-  broker.parts.counters->moves_timers = desk.status.phase == drain_phase::closed;
   if (desk.status.phase == before.phase) return;
   announce_topics(self);
-  // What a former master has moved but not recorded is on both brokers until it is moved again.
-  if (desk.status.phase == drain_phase::closed && !desk.began_here) wake_delays(self);
+  update_delivery_mode(self);
 }
 
 std::int32_t routed_permission(const state& broker) {
@@ -106,22 +104,21 @@ caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {
   return result;
 }
 
+bool is_closed_by_drain(const state& broker) {
+  return broker.drain->status.phase == drain_phase::closed;
+}
+
 caf::result<send_receipt> move_timers(pointer self, deliver_due& due) {
-  if (const auto& actor = self->state.drain->actor)
-    return self->delegate(actor, adopt_messages{std::move(due.batch)});
-  tell_used(self, timer_level);
-  due.moves = due.batch.repeated = false; // the original could count as an earlier attempt
-  return take_due(self, due);
+  if (const auto mover = timer_mover(self, self->state.drain->actor))
+    return self->delegate(mover, adopt_messages{std::move(due.batch)});
+  return make_error(errc::service_not_available, "the move of delayed messages is not confirmed");
 }
 
 caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved) {
   const auto& broker = self->state;
   deliver_due due{std::move(moved.batch)};
   due.batch.needs_replicas = true;
-  // Without a mark, a finished record of the same message would count as an earlier attempt.
-  const auto first = check_record(due.batch.drafts.span());
-  due.batch.repeated &= first.kind == record_kind::valid
-                        && !find_property(first.record.properties, moved_from_property).empty();
+  due.batch.repeated &= has_move_mark(due.batch.drafts.span());
   const auto topic = due.batch.topic;
   if (!broker.config.drain_to.empty())
     return make_error(errc::service_not_available,

@@ -19,7 +19,9 @@ bool is_drained_of(const state& broker, const topic_name& topic);
 bool may_have_moved_timers(const state& broker);
 caf::result<drain_status> report_drain(pointer self, const get_drain_status& request);
 
-/// Passes timers on to the target. After a drain was cancelled they stay here.
+/// Whether a drain has closed the broker for sends.
+bool is_closed_by_drain(const state& broker);
+/// Passes timers on to the target that the log names.
 caf::result<send_receipt> move_timers(pointer self, deliver_due& due);
 
 // As the target of another broker.

@@ -4,6 +4,7 @@
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/drain_rules.hpp"
@@ -137,7 +138,8 @@ void share_settings(pointer self, const change_settings& wanted, const confirmat
   if (check_duty(broker, service::writing) || !broker.parts.settings_keeper
       || !broker.learned_settings.empty())
     return then({});
-  const auto append = [=](const shared_settings& now) {
+  const auto append = [=](shared_settings& now) {
+    keep_timer_target(self->state, now);
     if (std::exchange(self->state.shared_settings, now.values) == now.values)
       return confirm_definitions(self, then);
     const auto confirm = [=](const auto&) { confirm_definitions(self, then); };

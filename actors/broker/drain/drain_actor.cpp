@@ -49,12 +49,6 @@ void move_to_target(pointer self, adopt_messages moved,
       then);
 }
 
-void abandon_moves(drain_state& state) {
-  state.moving_to = nullptr;
-  for (auto& [number, one] : std::exchange(state.moves, {}))
-    one.deliver(make_error(errc::service_not_available, "the drain has lost its target"));
-}
-
 namespace {
 
 void close_after_grace(pointer self) {
@@ -83,6 +77,9 @@ void withdraw(pointer self) {
 }
 
 void begin_round(pointer self) {
+  if (self->state.keeps_timers && self->state.former_targets.empty()) return;
+  if (self->state.scope == drain_scope::rest_of_move)
+    return find_target(self, [=] { end_round(self); });
   const auto phase = self->state.status.phase;
   find_target(self, [=] {
     prepare_target(self, [=] {
@@ -98,39 +95,12 @@ void begin_round(pointer self) {
   });
 }
 
-/// Who delivers timers repeats the request after any error but a final one, which would drop them.
-caf::result<send_receipt> pass_on(pointer self, adopt_messages& timers) {
-  const auto later = [](const std::string& why) {
-    return make_error(errc::service_not_available, why);
-  };
-  if (!self->state.target) return later("the drain target is not available");
-  auto promise = self->make_response_promise<send_receipt>();
-  auto& state = self->state;
-  if (std::exchange(state.moving_to, state.target.address()) != state.target.address())
-    self->monitor(state.target);
-  const auto open = ++state.last_move;
-  state.moves.emplace(open, promise);
-  // No timeout: a slow target still stores them, and may no longer know that when they come again.
-  move_to_target(
-    self, std::move(timers),
-    [=](const caf::error& why) mutable {
-      if (self->state.moves.erase(open) == 0) return;
-      if (!why) {
-        promise.deliver(send_receipt{});
-        return;
-      }
-      self->state.refusal = sentence(why);
-      promise.deliver(later(sentence(why)));
-    },
-    std::nullopt);
-  return promise;
-}
-
 inbox::behavior_type drain_actor(pointer self, const broker_config& config, drain_host_handle host,
-                                 connector_handle connector) {
+                                 connector_handle connector, drain_scope scope) {
   make_safe(self);
   auto& state = self->state;
   state.config = config;
+  state.scope = scope;
   state.host = std::move(host);
   state.connector = std::move(connector);
   state.status = {.phase = drain_phase::preparing, .target = {config.drain_to}};
@@ -143,7 +113,9 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
     self->quit(exit.reason);
   });
   self->send(self, next_round{});
+  if (scope == drain_scope::rest_of_move) watch_rest_of_move(self);
   return {
+    [=](check_move) { watch_rest_of_move(self); },
     [=](adopt_messages& timers) { return pass_on(self, timers); },
     [=](next_round) { begin_round(self); },
     [=](check_replication) { ask_for_replication(self); },
@@ -155,9 +127,9 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
 } // namespace draining
 
 drain_handle spawn_drain(caf::actor_system& system, const broker_config& config,
-                         drain_host_handle host, connector_handle connector) {
+                         drain_host_handle host, connector_handle connector, drain_scope scope) {
   return caf::actor_cast<drain_handle>(
-    system.spawn(draining::drain_actor, config, std::move(host), std::move(connector)));
+    system.spawn(draining::drain_actor, config, std::move(host), std::move(connector), scope));
 }
 
 } // namespace cafmq

@@ -19,14 +19,15 @@
 
 // The inside of the draining actor. It works in rounds, one request after another; an error ends
 // the round. drain_actor.cpp has the phases, drain_target_actor.cpp prepares the target,
-// drain_groups_actor.cpp finds the groups of the cluster, and drain_backlog_actor.cpp moves and
-// counts what is left.
+// drain_timers_actor.cpp passes timers on, drain_groups_actor.cpp finds the groups of the cluster,
+// and drain_backlog_actor.cpp moves and counts what is left.
 
 namespace cafmq::draining {
 
 /// Reminders to itself.
 struct next_round {};
 struct check_replication {};
+struct check_move {};
 
 /// The target's master has stored it, and no slave is known to have it.
 struct unreplicated_move {
@@ -37,17 +38,24 @@ struct unreplicated_move {
   std::optional<log_position> end{}; ///< of that log, as first reported after the receipt
 };
 
-using inbox = extended_handle<drain_handle, void(next_round), void(check_replication)>;
+using inbox =
+  extended_handle<drain_handle, void(next_round), void(check_replication), void(check_move)>;
 
 struct drain_state {
   static inline const char* name = "drain";
 
   broker_config config;
+  drain_scope scope = drain_scope::everything;
   drain_host_handle host;
   connector_handle connector;
   broker_handle target;            ///< null: not found yet, or it does not store safely
   std::string target_name;         ///< `drain_to`, or the broker that this is drained into
   bool target_knows_moves = false; ///< else a repeated move is stored twice
+  /// The drained brokers between this one and `target`. They may have taken a timer before.
+  std::vector<broker_handle> former_targets;
+  // Of `drain_scope::rest_of_move`.
+  bool keeps_timers = false; ///< the target is drained into this broker, or stays unavailable
+  caf::timespan blocked_for{0};
   bool target_has_slaves = false;
   std::int64_t target_epoch = 0;
   std::vector<unreplicated_move> unreplicated;
@@ -110,6 +118,10 @@ inline operations_handle operations_of_target(const drain_state& state) {
 void move_to_target(pointer self, adopt_messages moved,
                     const std::function<void(const caf::error&)>& then,
                     std::optional<std::chrono::seconds> limit = request_limit);
+/// Who delivers timers repeats the request after any error but a final one, which would drop them.
+caf::result<send_receipt> pass_on(pointer self, const adopt_messages& timer);
+/// After the drain has ended, the broker's own timers must not wait for a lost target for ever.
+void watch_rest_of_move(pointer self);
 /// Their senders repeat them.
 void abandon_moves(drain_state& state);
 
@@ -143,5 +155,6 @@ void work_off_backlog(pointer self, const step& then);
 
 } // namespace cafmq::draining
 
+CAFMQ_LOCAL_MESSAGE(cafmq::draining::check_move)
 CAFMQ_LOCAL_MESSAGE(cafmq::draining::next_round)
 CAFMQ_LOCAL_MESSAGE(cafmq::draining::check_replication)

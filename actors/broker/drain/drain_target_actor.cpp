@@ -58,9 +58,10 @@ void cancel_cyclic_drain(pointer self) {
       [=](const settings_changed&) { end_round(self); });
 }
 
-/// A target that is being drained itself passes its part on. `chain` has those before it.
-void link_target(pointer self, const drain_chain& chain, const std::string& name,
-                 const step& then) {
+/// A target that is being drained itself passes its part on. `chain` has the settings of those
+/// before it, and `passed` their masters, without this one.
+void link_target(pointer self, const drain_chain& chain, const std::vector<broker_handle>& passed,
+                 const std::string& name, const step& then) {
   const auto address = master_address(self->state.cluster, name);
   if (address.empty())
     return lose_target(self, "no name server knows a master of broker " + name
@@ -70,7 +71,15 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
       if (const auto next = drain_target_in(settings); !next.empty()) {
         auto longer = chain;
         longer[name] = settings;
-        if (!longer.contains(next)) return link_target(self, longer, next, then);
+        auto masters = passed;
+        masters.push_back(link.handle);
+        if (!longer.contains(next)) return link_target(self, longer, masters, next, then);
+        if (next == self->state.config.broker_name
+            && self->state.scope == drain_scope::rest_of_move) {
+          self->state.former_targets = masters;
+          self->state.keeps_timers = true;
+          return then();
+        }
         if (next == self->state.config.broker_name && drain_to_cancel(longer) == next)
           return cancel_cyclic_drain(self);
       }
@@ -85,6 +94,7 @@ void link_target(pointer self, const drain_chain& chain, const std::string& name
                                      + name);
         self->state.target_has_slaves = !status.replication.copies.empty();
         self->state.target_epoch = status.epoch;
+        self->state.former_targets = passed;
         use_target(self->state, name, link);
         then();
       });
@@ -211,7 +221,7 @@ void find_target(pointer self, const step& then) {
   const auto link = [=](const cluster_info& info) {
     self->state.cluster = info;
     ask(self, self->state.host, get_settings{}, [=](const broker_settings& own) {
-      link_target(self, drain_chain{{self->state.config.broker_name, own}},
+      link_target(self, drain_chain{{self->state.config.broker_name, own}}, {},
                   self->state.config.drain_to, then);
     });
   };

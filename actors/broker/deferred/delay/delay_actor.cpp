@@ -11,6 +11,7 @@
 #include "actors/broker/deferred/delay/scheduled_search_actor.hpp"
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
+#include "actors/broker/timer_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
@@ -57,6 +58,9 @@ struct delay_state {
   std::optional<std::vector<queue_position>> progress; ///< as stored; nullopt: not known yet
   std::vector<level_state> levels;
   std::vector<std::size_t> used_early; ///< before the progress was known
+  /// After `finish_deliveries`: where each possible level stops. Else empty.
+  std::vector<queue_offset> stops;
+  std::optional<caf::response_promise> finished;
 };
 
 using pointer = caf::stateful_actor<delay_state>*;
@@ -105,14 +109,28 @@ void save_progress(pointer self, std::size_t level) {
     save_offsets{{std::string{schedule_group}}, {{queue, one.messages.taken(), one.history}}});
 }
 
+bool has_stopped(const delay_state& state, std::size_t level) {
+  const auto& one = state.levels[level];
+  return !state.stops.empty() && !one.is_delivering && one.delivered >= state.stops[level];
+}
+
+void respond_if_stopped(delay_state& state) {
+  if (!state.finished || !state.progress) return;
+  for (std::size_t level = 0; level < state.levels.size(); ++level)
+    if (!has_stopped(state, level)) return;
+  state.finished->deliver(deliveries_finished{});
+  state.finished.reset();
+}
+
 /// The next messages follow when all of these are stored: so they keep their order.
 void go_on(pointer self, std::size_t level) {
   auto& state = self->state;
   auto& one = state.levels[level];
+  if (has_stopped(state, level)) return respond_if_stopped(state);
   if (one.is_pulling || one.is_delivering) return;
   const auto now = state.parts.clock();
   auto batches = one.messages.take_due(now, state.parts.batch_bytes_max, state.parts.deletions(),
-                                       state.parts.moves());
+                                       state.parts.moves);
   if (!batches.empty()) {
     one.is_delivering = true;
     return deliver(self, state.parts.broker, message_type::delay, std::move(batches), [=] {
@@ -126,6 +144,9 @@ void go_on(pointer self, std::size_t level) {
   // Some are left out: their topic is gone.
   if (std::exchange(one.delivered, one.messages.taken()) < one.messages.taken())
     save_progress(self, level);
+  if (!state.stops.empty() && !one.messages.is_empty()) // the rest is not due
+    state.stops[level] = one.delivered;
+  if (has_stopped(state, level)) return respond_if_stopped(state);
   if (one.messages.is_empty()) return pull(self, level);
   look_later(self, level, std::min(one.messages.wait(now), look_interval_max));
 }
@@ -149,7 +170,19 @@ void use(pointer self, std::size_t level) {
   state.level_count = std::max(state.level_count, static_cast<std::int32_t>(level) + 1);
   add_levels(state);
   if (!std::exchange(state.levels[level].has_begun, true)) return pull(self, level);
-  if (state.parts.moves()) go_on(self, level);
+  if (!state.stops.empty()) go_on(self, level);
+}
+
+caf::response_promise finish_levels(pointer self) {
+  auto& state = self->state;
+  auto promise = self->make_response_promise();
+  for (std::int32_t level = 0; std::cmp_less(level, delay_levels::count_max); ++level)
+    state.stops.push_back(state.parts.end(level));
+  for (std::size_t level = 0; level < state.stops.size(); ++level)
+    if (state.stops[level].value > 0) use(self, level);
+  state.finished = promise;
+  respond_if_stopped(state);
+  return promise;
 }
 
 /// The progress is that of the former master, if there was one.
@@ -165,6 +198,7 @@ void begin(pointer self) {
           use(self, level);
         for (std::int32_t level = 0; level < state.level_count; ++level)
           if (state.parts.end(level).value > 0) use(self, static_cast<std::size_t>(level));
+        respond_if_stopped(state);
       },
       [=](caf::error& why) {
         log::error("delay-progress-unknown",
@@ -219,6 +253,8 @@ caf::behavior delay_actor(pointer self, const delay_parts& parts) {
   self->state.parts = parts;
   self->state.level_count = levels_in_use(parts);
   self->set_exit_handler([=](caf::exit_msg& message) {
+    if (auto open = std::exchange(self->state.finished, {}))
+      open->deliver(make_error(errc::is_slave, "this broker is no longer the master"));
     self->state.parts = {};
     self->quit(std::move(message.reason));
   });
@@ -229,6 +265,7 @@ caf::behavior delay_actor(pointer self, const delay_parts& parts) {
       if (first.level != timer_level) use(self, static_cast<std::size_t>(first.level));
     },
     [=](const search_scheduled& request) { return search_levels(self, request); },
+    [=](finish_deliveries) { return finish_levels(self); },
     [=](get_delayed_count) { return count_waiting(self->state); },
     [=](const refused_delivery& one) {
       deliver_again(self, self->state.parts.broker, one, self->state.parts.deletions());

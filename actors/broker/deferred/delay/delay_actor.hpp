@@ -23,10 +23,9 @@ struct delay_parts {
   std::function<topic_deletions()> deletions;
   std::function<queue_offset(std::int32_t level)> end; ///< behind the last one on it, from 0 on
   std::size_t batch_bytes_max = 0;                     ///< what the log surely takes at once
-  /// As `broker_counters::moves_timers`.
-  std::function<bool()> moves = [] { return false; };
+  bool moves = false;                                  ///< `delivery_mode::moving`
   std::function<log_position()> log_begin = [] { return log_position{}; };
-  bool is_drained = false; ///< broker.drainTo is set
+  bool is_drained = false; ///< now or ever before
 };
 
 /// Starts the actor that brings delayed messages to their queues when they are due. It lives while

@@ -59,9 +59,12 @@ struct timer_state {
   std::vector<due_timer> due;                        ///< these are to be read,
   std::size_t at = 0;                                ///< from here on
   due_batches found{0};
-  bool is_moving = false;  ///< `due` goes to the target of a drain
   bool wants_mark = false; ///< there are deliveries that the last mark does not count
   caf::actor_clock::time_point next_mark{};
+  bool is_writing_mark = false;
+  std::optional<queue_offset> stop; ///< after `finish_deliveries`: where the queue ended then
+  bool has_stopped = false;         ///< only the last mark may still follow
+  std::optional<caf::response_promise> finished;
   /// They wait until all recalls are known.
   std::vector<std::pair<search_scheduled, caf::response_promise>> searches;
 };
@@ -103,6 +106,9 @@ void read(timer_pointer self, std::string_view topic, queue_offset from, std::in
 
 void add_new(timer_pointer self) {
   auto& index = *self->state.index;
+  // Later timers are no part of the move.
+  if (const auto& stop = self->state.stop; self->state.parts.moves && stop && index.next() >= *stop)
+    return look(self);
   index.skip_to(self->state.parts.codes(index.next(), [&](queue_offset offset, std::int64_t code) {
     index.skip_to(offset);
     index.add(code);
@@ -191,9 +197,10 @@ void read_unread(timer_pointer self, queue_offset offset) {
 /// At most one in a second, behind what it speaks of. Returns how long the next one has to wait.
 std::chrono::milliseconds write_mark(timer_pointer self) {
   auto& state = self->state;
-  if (!state.wants_mark) return look_longest;
+  if (!state.wants_mark || state.is_writing_mark) return look_longest;
   const auto rest = state.next_mark - self->clock().now();
-  if (rest.count() > 0) return std::chrono::ceil<std::chrono::milliseconds>(rest);
+  if (rest.count() > 0 && !state.has_stopped)
+    return std::chrono::ceil<std::chrono::milliseconds>(rest);
   state.wants_mark = false;
   state.next_mark = self->clock().now() + between_marks;
   const auto text = to_text(state.index->mark());
@@ -203,7 +210,11 @@ std::chrono::milliseconds write_mark(timer_pointer self) {
   d.born_timestamp = state.parts.clock();
   d.body = text;
   encode_draft(mark.drafts, d);
-  deliver(self, state.parts.broker, message_type::delay, {std::move(mark)}, [] {});
+  state.is_writing_mark = true;
+  deliver(self, state.parts.broker, message_type::delay, {std::move(mark)}, [self] {
+    self->state.is_writing_mark = false;
+    if (self->state.wants_mark || self->state.has_stopped) look(self);
+  });
   return look_longest;
 }
 
@@ -212,7 +223,7 @@ void end_round(timer_pointer self) {
   state.index->finish();
   state.is_busy = false;
   state.wants_mark = true;
-  if (state.is_moving) state.next_mark = {}; // only the mark records a move in this log
+  if (state.parts.moves) state.next_mark = {}; // a drained broker may be stopped at once
   look(self);
 }
 
@@ -221,7 +232,6 @@ void read_due(timer_pointer self);
 void take_found(timer_pointer self, const pulled_messages& found, std::size_t end) {
   auto& state = self->state;
   const auto deletions = state.parts.deletions();
-  const auto now = state.parts.clock();
   for_each_record(found.records.span(), [&](const record_view& record) {
     // What the disk has damaged is left out.
     while (state.at < end && state.due[state.at].offset < record.offset)
@@ -232,9 +242,8 @@ void take_found(timer_pointer self, const pulled_messages& found, std::size_t en
     if (!message || state.index->is_recalled(recall_name(record.properties))
         || deletions.covers(message->own.topic.value, record.position))
       return;
-    // What is due may have been delivered here, which the target cannot know.
-    if (const auto due = timer_code(record.properties); state.is_moving && due > now)
-      state.found.add_moving(as_timer(record, due));
+    if (state.parts.moves)
+      state.found.add_moving(as_timer(record, timer_code(record.properties)));
     else // no former master has delivered a timer that this one has accepted
       state.found.add(std::move(*message),
                       timer.may_be_there && record.offset < state.parts.former_end,
@@ -287,21 +296,31 @@ void start_searches(timer_pointer self) {
   }
 }
 
+void stop_timers(timer_pointer self) {
+  auto& state = self->state;
+  state.has_stopped = true;
+  write_mark(self);
+  if (state.is_writing_mark) return;
+  if (auto open = std::exchange(state.finished, {})) open->deliver(deliveries_finished{});
+}
+
 void look(timer_pointer self) {
   auto& state = self->state;
   start_searches(self);
+  if (state.has_stopped) return stop_timers(self);
   if (!state.index || state.is_busy) return;
   state.parts.report_due(state.index->next_due().value_or(0));
   if (read_unread_backlog(self)) return look_later(self, {});
   if (const auto unread = state.index->unread()) return read_unread(self, *unread);
   const auto now = state.parts.clock();
-  state.is_moving = state.parts.moves() && state.index->next_due();
-  state.due = state.index->take_due(state.is_moving ? end_of_time : now, taken_max);
+  const bool takes_all = state.parts.moves && state.index->next_due();
+  state.due = state.index->take_due(takes_all ? end_of_time : now, taken_max);
   state.at = 0;
   if (!state.due.empty()) {
     state.is_busy = true;
     return read_due(self);
   }
+  if (state.stop && state.index->next() >= *state.stop) return stop_timers(self);
   const auto mark_wait = write_mark(self);
   if (const auto next = state.index->next_due())
     look_later(self, std::min(std::chrono::milliseconds{*next - now}, mark_wait));
@@ -310,8 +329,21 @@ void look(timer_pointer self) {
 }
 
 void use(timer_pointer self) {
-  if (!std::exchange(self->state.has_begun, true)) return begin(self);
-  if (self->state.parts.moves()) look(self);
+  if (!std::exchange(self->state.has_begun, true)) begin(self);
+}
+
+caf::response_promise finish_timers(timer_pointer self) {
+  auto& state = self->state;
+  auto promise = self->make_response_promise();
+  state.finished = promise;
+  state.stop = state.parts.end();
+  if (state.index)
+    add_new(self);
+  else if (state.stop->value > 0)
+    use(self);
+  else
+    stop_timers(self);
+  return promise;
 }
 
 caf::response_promise take_search(timer_pointer self, const search_scheduled& request) {
@@ -332,6 +364,8 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
     self->state.parts.report_due(0);
     for (auto& one : std::exchange(self->state.searches, {}))
       one.second.deliver(make_error(errc::is_slave, "this broker is no longer the master"));
+    if (auto open = std::exchange(self->state.finished, {}))
+      open->deliver(make_error(errc::is_slave, "this broker is no longer the master"));
     self->state.parts = {};
     self->quit(std::move(message.reason));
   });
@@ -350,6 +384,7 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
     [=](const level_used& first) {
       if (first.level == timer_level) use(self);
     },
+    [=](finish_deliveries) { return finish_timers(self); },
     [=](get_delayed_count) {
       const auto& state = self->state;
       const auto end = state.parts.end().value;
@@ -357,8 +392,10 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
                                        : end};
     },
     [=](const search_scheduled& request) { return take_search(self, request); },
-    [=](count_timer one) {
+    [=](count_timer one) -> caf::result<delayed_count> {
       const auto& index = self->state.index;
+      if (!index && self->state.parts.newest_mark_end().value > 0) // it may have been moved
+        return make_error(errc::system_busy, "the timers are being loaded; try again");
       return delayed_count{index && index->is_finished(one.offset) ? 0 : 1};
     },
     [=](const refused_delivery& one) {

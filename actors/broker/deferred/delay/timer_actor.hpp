@@ -32,8 +32,7 @@ struct timer_parts {
   std::function<void(wall_time_ms)> report_due;
   /// As `store_view::end_before`, for the waiting messages.
   std::function<queue_offset(log_position)> end_before;
-  /// As `broker_counters::moves_timers`.
-  std::function<bool()> moves = [] { return false; };
+  bool moves = false; ///< `delivery_mode::moving`
   /// As `store_view::read_properties`, for the waiting messages.
   using property_visitor = std::function<void(std::string_view)>;
   std::function<std::size_t(std::span<const queue_offset>, const property_visitor&)> properties;

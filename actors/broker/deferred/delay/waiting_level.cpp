@@ -74,7 +74,7 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
     const bool may_be_there = record.store_timestamp + delay_.count() <= began_ + looked_back_for
                               || record.offset < std::min(seen_end_, first_end_);
-    if (due > now)
+    if (moves)
       batches.add_moving(as_timer(record, due));
     else
       batches.add(std::move(*message), may_be_there, record.position);

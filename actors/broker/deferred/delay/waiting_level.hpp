@@ -32,7 +32,7 @@ public:
   /// How long the first message has to wait; 0: it is due. Pre: not empty.
   std::chrono::milliseconds wait(wall_time_ms now);
   /// Takes out what is due, as batches of up to `bytes_max`. Messages whose topic was deleted since
-  /// are left out. With `moves`, it takes the others too, as timers for the target of a drain.
+  /// are left out. With `moves`, it takes all, as timers for the target of a drain.
   std::vector<due_batch> take_due(wall_time_ms now, std::size_t bytes_max,
                                   const topic_deletions& deletions, bool moves = false);
   /// Behind the last message that was taken out.
