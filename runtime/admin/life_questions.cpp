@@ -31,6 +31,7 @@ std::optional<retry_copy> newest_copy(const cluster_questions& cluster, const br
   std::optional<retry_copy> newest;
   const auto found =
     cluster.try_broker<found_messages>(broker, cafmq::query_messages{topic, id, 64});
+  if (!found && code_of(found.error()) == errc::store_corrupt) refuse(broker, found.error());
   if (!found) return newest; // there is no such topic
   for_each_record(found->records.span(), [&](const record_view& record) {
     if (find_property(record.properties, property::unique_key) != id
