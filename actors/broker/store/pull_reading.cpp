@@ -1,6 +1,7 @@
 #include "actors/broker/store/pull_reading.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/log/unit_record.hpp"
@@ -142,6 +143,30 @@ caf::expected<examined_units> units_for(const store_contents& contents, const st
   return result;
 }
 
+/// Units have no checksum. So a pull skips units from the disk only by a code that one record has
+/// confirmed.
+class skipped_codes {
+public:
+  skipped_codes(const stored_queue& queue, const examined_units& from, queue_offset first)
+      : queue_(queue), units_(from.units), first_(first) {}
+
+  bool needs_record(std::size_t index) {
+    if (!is_fresh_) is_fresh_ = queue_.units.fresh_position(first_).has_value();
+    if (*is_fresh_ || units_[index].size == pre_blank_size) return false;
+    // A lost sector can begin inside a unit, and leave the code of a message without a tag.
+    const bool may_be_cut = index + 1 == units_.size() || units_[index + 1].size <= 0;
+    return may_be_cut || !confirmed_.contains(units_[index].tags_code);
+  }
+  void confirm(std::int64_t code) { confirmed_.insert(code); }
+
+private:
+  const stored_queue& queue_;
+  std::span<const queue_unit> units_;
+  queue_offset first_;
+  std::optional<bool> is_fresh_;
+  std::set<std::int64_t> confirmed_;
+};
+
 void collect(const store_contents& contents, const stored_queue& queue,
              const pull_messages& request, const property_check& wanted, const examined_units& from,
              pulled_messages& reply) {
@@ -153,6 +178,7 @@ void collect(const store_contents& contents, const stored_queue& queue,
     static_cast<std::size_t>(std::clamp<std::int64_t>(bytes, 0, std::max(request.bytes_max, 0))));
   bytes = 0;
   reply.next = from.end;
+  skipped_codes skipped{queue, from, request.from};
   for (std::size_t i = 0; i < from.units.size(); ++i) {
     auto unit = from.units[i];
     const auto offset =
@@ -166,7 +192,10 @@ void collect(const store_contents& contents, const stored_queue& queue,
       has_wanted_tag = request.filter.accepts(unit.tags_code);
       return unit != stored;
     };
-    if (!has_wanted_tag && may_hide_wanted_tag(request.filter, unit)) repair_unit();
+    if (!has_wanted_tag && (may_hide_wanted_tag(request.filter, unit) || skipped.needs_record(i))) {
+      repair_unit();
+      skipped.confirm(unit.tags_code);
+    }
     if (unit.size == pre_blank_size || !(has_wanted_tag || may_be_lost)) continue;
     if (is_pull_full(request, records.count(), bytes + unit.size)) {
       reply.next = offset;

@@ -144,6 +144,15 @@ TEST_CASE_FIXTURE(scanned_store, "D33: a corrupt unit loses no message, and is r
   }
 }
 
+TEST_CASE_FIXTURE(scanned_store, "D33: a tag filter skips no message whose code is overwritten") {
+  const auto file = directory.open("consumequeue/orders/0/" + segment_name(0));
+  for (const int offset : {2, 3, 7})
+    REQUIRE((*file)->write(offset * 20 + 16, std::vector<std::uint8_t>(4, offset == 7 ? 0 : 0x55)));
+  open();
+  CHECK(bodies("orders", 0, 0, {{java_hash("paid")}}) == numbered(0, count));
+  CHECK(repairs() == 3);
+}
+
 TEST_CASE_FIXTURE(scanned_store, "D33: a corrupt key index hides no key, and a scan repairs it") {
   int reported = 0;
   for (const auto& [name, content] : std::map{original}) {
