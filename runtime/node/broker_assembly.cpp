@@ -144,7 +144,8 @@ auto delay_maker(const broker_config& config, const std::shared_ptr<const store_
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock,
           levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
-          bytes_max = due_bytes_max(config.store)](caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
+          bytes_max = due_bytes_max(config.store)](
+           caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
     auto made =
       spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
                        [view](std::int32_t level) {

@@ -196,6 +196,8 @@ bool key_index_scan::finish(std::int64_t& budget) {
   while (!ahead_.empty())
     take_entry();
   if (!compare_slots(budget)) return false;
+  // A resumed pass has not compared all of its first file with the log.
+  if (from_.value > 0 && !changed_blocks_.empty()) changed_blocks_.erase(changed_blocks_.begin());
   if (!has_failed_repairs_) renew_checksums();
   return true;
 }
