@@ -174,6 +174,25 @@ TEST_CASE_FIXTURE(expiry_stage,
   CHECK(store->retained_bytes() == 0);
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a late slave retains what its master has retained") {
+  put("orders", "plain");
+  flood("metrics");
+  texts expected;
+  SUBCASE("the master has deleted the segment early") {
+    now += 2 * hour_ms;
+    expected = {"plain"};
+  }
+  SUBCASE("the message had expired by then") { now += 4 * day_ms; }
+  logged = {{4'096}, now, {{topic_name{"orders"}, 0ms}}};
+  retentions[{"orders"}] = std::chrono::days{60};
+  now += 4 * day_ms;
+  flush(true);
+  for (int round = 0; round < 3; ++round)
+    REQUIRE(store->clean(now, 4, consumer_positions{groups, retentions, logged}, logged));
+  REQUIRE(store->begin() == logged.begin);
+  CHECK(all("orders") == expected);
+}
+
 TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: segments with few expired messages stay") {
   put("metrics", "old");
   flood("orders");
