@@ -122,7 +122,8 @@ void set_duty(pointer self, const change_duty& wanted) {
   auto& desk = *self->state.duty;
   if (desk.now.duty != wanted.duty || desk.now.reign != wanted.reign)
     log::info("duty-changed", "broker ", log::as{"broker", self->state.config.broker_name}, " at ",
-              log::as{"address", self->state.parts.address}, " is now: ", name_of(wanted.duty),
+              log::as{"address", self->state.parts.address},
+              " is now: ", log::as{"replicaRole", name_of(wanted.duty)},
               wanted.reign == 0 ? "" : ", master epoch " + std::to_string(wanted.reign));
   desk.now = wanted;
   self->state.parts.counters->is_master =

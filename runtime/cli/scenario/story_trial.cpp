@@ -73,7 +73,7 @@ story_trial try_story(const scenario::story& what, std::uint64_t seed) {
     scenario::calendar{played->run}.between({}, played->run.healed));
   result.covered = {what, played->run};
   for (const auto& one : played->run.events)
-    if (one.text.starts_with(scenario::left_out_text) && one.step >= 0
+    if (one.tag == scenario::event_tag::step_left_out && one.step >= 0
         && is_fault(what.steps[static_cast<std::size_t>(one.step)]))
       --result.faults;
   for (const auto& verdict : played->verdicts) {

@@ -53,6 +53,22 @@ enum class happening : std::uint8_t {
   settled, ///< the server has confirmed its acknowledgement of the message at `place`
 };
 
+/// What a `said` or `step_done` event means to checkers and reports. Its text is for people.
+enum class event_tag : std::uint8_t {
+  none,
+  step_failed,    ///< it has not taken effect, or only in part
+  step_left_out,  ///< by a strict scenario
+  step_confirmed, ///< all masters have confirmed its change of a group
+  node_ready,     ///< a role has read its store, and its port is open
+};
+
+/// Of a log line with this event id.
+inline event_tag tag_of_log_event(std::string_view id) {
+  return id == "broker-ready" || id == "name-server-ready" || id == "controller-ready"
+           ? event_tag::node_ready
+           : event_tag::none;
+}
+
 /// A place in a queue.
 struct message_place {
   std::string topic{};
@@ -75,18 +91,26 @@ struct event {
   std::string member{};       ///< the broker's process that has acknowledged it; empty: unknown
   story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since that call began
   int attempt = 1;            ///< `begun` at an SDK consumer: as the broker has counted
+  event_tag tag = event_tag::none;
 };
+
+inline event tagged(event_tag tag, event what) {
+  what.tag = tag;
+  return what;
+}
+
+/// The end of a step, which has failed if there is a `problem`.
+inline event step_result(const std::string& who, const std::string& text,
+                         const std::string& problem) {
+  return {.what = happening::step_done,
+          .who = who,
+          .text = problem.empty() ? text : text + ", but: " + problem,
+          .tag = problem.empty() ? event_tag::none : event_tag::step_failed};
+}
 
 /// Whether the event says that its step has not taken effect, or only in part.
 inline bool reports_failed_step(const event& what) {
-  const auto has = [&](std::string_view words) {
-    return what.text.find(words) != std::string::npos;
-  };
-  if (what.what == happening::said)
-    return what.text.starts_with(left_out_text) || (what.step >= 0 && has(" does not start: "));
-  return what.what == happening::step_done
-         && (has(", but: ") || has(" was not promoted") || has("a step failed: ")
-             || has("no record was corrupted: "));
+  return what.tag == event_tag::step_failed || what.tag == event_tag::step_left_out;
 }
 
 /// What the masters hold in the end, when everything is healed and quiet.

@@ -120,7 +120,7 @@ public:
           || story_.steps[static_cast<std::size_t>(one.step)].what != deed::drain)
         continue;
       wrong.examine(one.text.find("static topic") != one.text.npos ? 1 : 0);
-      if (one.text.find(", but: ") == one.text.npos)
+      if (!reports_failed_step(one))
         wrong.add(one.at, one.who,
                   [&] { return one.who + " has a static topic, and was drained"; });
     }
@@ -154,8 +154,7 @@ private:
     };
     std::vector<group_setting> result;
     for (const auto& one : run_.events) {
-      if (one.what != happening::said || one.step < 0 || !one.text.starts_with(confirmed_text))
-        continue;
+      if (one.tag != event_tag::step_confirmed || one.step < 0) continue;
       const auto own = story_.steps.begin() + one.step;
       const auto next = std::find_if(own + 1, story_.steps.end(), [&](const step& later) {
         return is_of_kind(later) && std::ranges::count(later.who, one.who) > 0;

@@ -34,8 +34,7 @@ retention_rules::retention_rules(const story& of, const chronicle& run)
     if (one.what == happening::started || one.what == happening::leads) starts_.push_back(&one);
     const auto index = static_cast<std::size_t>(one.step);
     has_failed_retain_ |= one.what == happening::step_done && index < of.steps.size()
-                          && of.steps[index].what == deed::retain
-                          && one.text.find(", but: ") != std::string::npos;
+                          && of.steps[index].what == deed::retain && reports_failed_step(one);
   }
 }
 

@@ -4,8 +4,10 @@
 #include <array>
 #include <cctype>
 #include <charconv>
+#include <nlohmann/json.hpp>
 #include <vector>
 
+#include "runtime/format/printable.hpp"
 #include "runtime/format/time_text.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 
@@ -46,11 +48,10 @@ bool read_number(std::string_view text, Number& number) {
 } // namespace
 
 event step_done(const step& what, int index, const std::string& problem) {
-  return {.at = monotonic_now(),
-          .what = happening::step_done,
-          .who = what.who.empty() ? "" : what.who.front(),
-          .text = to_text(what) + (problem.empty() ? "" : ", but: " + problem),
-          .step = index};
+  auto result = step_result(what.who.empty() ? "" : what.who.front(), to_text(what), problem);
+  result.at = monotonic_now();
+  result.step = index;
+  return result;
 }
 
 std::string event_line(const event& what) {
@@ -87,12 +88,17 @@ std::optional<event> parse_event_line(std::string_view line) {
 }
 
 std::optional<node_log_line> parse_log_line(std::string_view line) {
-  const auto parts = split(line, ' ', 3);
-  if (parts.size() != 3) return std::nullopt;
-  const auto at = parse_time(parts[0]);
-  const bool is_info = parts[1] == "info";
-  if (!at || (!is_info && parts[1] != "warning" && parts[1] != "error")) return std::nullopt;
-  return node_log_line{*at, (is_info ? "" : std::string{parts[1]} + ": ") + std::string{parts[2]}};
+  const auto fields = nlohmann::json::parse(line, nullptr, false);
+  const auto text_in = [&](const char* key) {
+    const auto found = fields.find(key);
+    return found != fields.end() && found->is_string() ? found->get<std::string>() : std::string{};
+  };
+  const auto at = parse_time(text_in("time"));
+  const auto level = text_in("level");
+  if (!at || (level != "info" && level != "warn" && level != "error")) return std::nullopt;
+  const std::string prefix = level == "info" ? "" : level == "warn" ? "warning: " : "error: ";
+  return node_log_line{*at, prefix + text_in("event") + ": " + printable_line(text_in("message")),
+                       text_in("event"), text_in("replicaRole")};
 }
 
 } // namespace cafmq::scenario

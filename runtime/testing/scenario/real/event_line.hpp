@@ -24,10 +24,12 @@ std::string event_line(const event& what);
 /// The same event; nullopt: the line says something else.
 std::optional<event> parse_event_line(std::string_view line);
 
-/// A line of a node's log.
+/// A line of a node's log in JSON format.
 struct node_log_line {
   std::int64_t at = 0; ///< ms since 1970
   std::string text;    ///< event id and sentence, for warnings and errors with the level before
+  std::string event_id;
+  std::string replica_role; ///< of `duty-changed`
 };
 /// nullopt: below info, or no line of a log.
 std::optional<node_log_line> parse_log_line(std::string_view line);

@@ -69,7 +69,9 @@ process_table::row& process_table::add(const std::string& name, kind is,
 
 void process_table::add_node(const std::string& name, const std::string& configuration_file,
                              const std::string& broker) {
-  add(name, kind::node, {"node", "--config", configuration_file, "--json"}).broker = broker;
+  add(name, kind::node,
+      {"node", "--config", configuration_file, "--json", "--set", "node.logFormat=JSON"})
+    .broker = broker;
 }
 
 void process_table::add_client(const std::string& name, const std::string& scenario_file,
@@ -288,18 +290,18 @@ void process_table::read(const std::string& name, row& of) {
     said.what = happening::said;
     said.who = name;
     said.text = found->text;
-    note_role(said, of);
+    said.tag = tag_of_log_event(found->event_id);
+    if (found->event_id == "duty-changed") note_role(said, found->replica_role, of);
     events_.push_back(std::move(said));
   }
 }
 
-void process_table::note_role(const event& said, row& of) {
-  if (!said.text.starts_with("duty-changed")) return;
+void process_table::note_role(const event& said, std::string_view role_name, row& of) {
   of.master_since.reset();
   for (const auto& [role, what] : {std::pair{broker_duty::leading, happening::leads},
                                    {broker_duty::following, happening::follows},
                                    {broker_duty::acting, happening::stands_in}}) {
-    if (said.text.find(std::string{" is now: "} + name_of(role)) == std::string::npos) continue;
+    if (role_name != name_of(role)) continue;
     if (what == happening::leads) of.master_since = said.at;
     if (!of.broker.empty()) events_.push_back({said.at, what, said.who, {}, {.broker = of.broker}});
   }

@@ -121,7 +121,7 @@ private:
   row& add(const std::string& name, kind is, std::vector<std::string> arguments);
   static int kill_signal(const row& of);
   static void signal(const row& to, int number);
-  void note_role(const event& said, row& of);
+  void note_role(const event& said, std::string_view role_name, row& of);
   void add_event(happening what, const std::string& who, std::string text = {});
   void notice_ends();
   void read(const std::string& name, row& of);

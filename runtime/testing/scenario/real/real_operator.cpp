@@ -196,7 +196,8 @@ std::string real_operator::change(const step& what, int index) {
       tell({.what = happening::said,
             .who = name,
             .text = std::string{confirmed_text} + to_text(what),
-            .step = index});
+            .step = index,
+            .tag = event_tag::step_confirmed});
   }
   return {};
 }

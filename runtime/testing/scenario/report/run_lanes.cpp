@@ -94,11 +94,7 @@ std::optional<life> life_after(happening what) {
   }
 }
 
-/// A node says so when it has read its store and its port is open: `broker-ready` and
-/// `name-server-ready`.
-bool is_ready(const event& what) {
-  return what.what == happening::said && what.text.find(" serves at ") != std::string::npos;
-}
+bool is_ready(const event& what) { return what.tag == event_tag::node_ready; }
 
 /// What waits for a group: acknowledged messages of its topics that no member has consumed yet.
 struct group_lag {

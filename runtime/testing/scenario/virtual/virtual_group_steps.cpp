@@ -75,7 +75,7 @@ caf::error virtual_performance::change_groups(const step& what) {
     }
     configure_everywhere(
       change, [this, group, index = step_, text = std::string{confirmed_text} + to_text(what)] {
-        tell({{}, happening::said, group, {}, {}, text, index});
+        tell(tagged(event_tag::step_confirmed, {{}, happening::said, group, {}, {}, text, index}));
       });
   }
   tell({{}, happening::step_done, what.who.front(), {}, {}, to_text(what)});

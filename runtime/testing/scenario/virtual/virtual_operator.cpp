@@ -80,12 +80,7 @@ caf::error virtual_performance::operate(const step& what) {
   }
   if (what.what == deed::retain || what.what == deed::set_controllers) {
     const auto problem = what.what == deed::retain ? retain(what) : set_controllers(what.who);
-    tell({{},
-          happening::step_done,
-          "",
-          {},
-          {},
-          to_text(what) + (problem ? ", but: " + cafmq::sentence(problem) : "")});
+    tell(step_result("", to_text(what), problem ? cafmq::sentence(problem) : ""));
     return {};
   }
   for (const auto& name : what.who) {
@@ -93,11 +88,9 @@ caf::error virtual_performance::operate(const step& what) {
     done.who = {name};
     auto problem = operate_on(done, name);
     if (code_of(problem) == errc::config_invalid) return problem;
-    const auto but = problem ? ", but: " + cafmq::sentence(problem)
-                     : disturbs(what.what, step_disturbs::sites)
-                       ? " as soon as the command succeeds"
-                       : "";
-    tell({{}, happening::step_done, name, {}, {}, to_text(done) + but});
+    const bool is_pending = !problem && disturbs(what.what, step_disturbs::sites);
+    tell(step_result(name, to_text(done) + (is_pending ? " as soon as the command succeeds" : ""),
+                     problem ? cafmq::sentence(problem) : ""));
   }
   return {};
 }
@@ -244,8 +237,8 @@ void virtual_performance::elect_if_stuck(const std::string& broker, settling& so
       || !has_step(story_, {deed::wipe_disk, deed::restore, deed::join_controllers}))
     return;
   const auto problem = elect_by_hand(broker);
-  const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
-  tell({{}, happening::step_done, broker, {}, {}, "a master is forced for " + broker + but});
+  tell(step_result(broker, "a master is forced for " + broker,
+                   problem ? cafmq::sentence(problem) : ""));
   so_far.last_help = now();
 }
 

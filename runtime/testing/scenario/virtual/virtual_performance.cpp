@@ -60,7 +60,9 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       log_(std::make_shared<const log::sink>([this](const log::line& line) {
         if (line.severity < log::level::info) return;
         const auto who = cluster_.system.scheduler().name_of(cluster_.system.scheduler().running());
-        if (!who.empty()) tell({{}, happening::said, who, {}, {}, line.sentence});
+        if (!who.empty())
+          tell(tagged(tag_of_log_event(line.event),
+                      {{}, happening::said, who, {}, {}, line.sentence}));
       })),
       settings_(story_, simulated_broker()) {
   cluster_.keeps_sectors = true;
@@ -266,7 +268,8 @@ caf::error virtual_performance::start(const std::string& name) {
   stores_.forget_damage(name);
   if (problem) {
     not_started_ = name + " does not start: " + sentence(problem);
-    tell({{}, happening::said, name, {}, {}, not_started_});
+    tell(tagged(step_ >= 0 ? event_tag::step_failed : event_tag::none,
+                {{}, happening::said, name, {}, {}, not_started_}));
     return {};
   }
   records_.has_started(name);

@@ -51,12 +51,10 @@ caf::error virtual_performance::act(const step& what) {
 bool virtual_performance::admits(const step& what) {
   const auto reason = single_fault_.admit(what);
   if (!reason.empty())
-    tell({{},
-          happening::said,
-          what.who.empty() ? "" : what.who.front(),
-          {},
-          {},
-          std::string{left_out_text} + to_text(what) + ", because " + reason});
+    tell({.what = happening::said,
+          .who = what.who.empty() ? "" : what.who.front(),
+          .text = std::string{left_out_text} + to_text(what) + ", because " + reason,
+          .tag = event_tag::step_left_out});
   return reason.empty();
 }
 
@@ -80,7 +78,7 @@ caf::error virtual_performance::carry_out(const step& what) {
     case deed::change_topic:
     case deed::delete_topic:
       if (const auto problem = topics_.carry_out(what, broker_names(story_))) {
-        tell({{}, happening::step_done, "", {}, {}, to_text(what) + ", but: " + sentence(problem)});
+        tell(step_result("", to_text(what), sentence(problem)));
         return {};
       }
       break;
@@ -117,8 +115,7 @@ caf::error virtual_performance::carry_out(const step& what) {
     case deed::wipe_disk:
       for (const auto& name : what.who)
         if (const auto problem = change_disk(what, name)) {
-          const auto text = to_text(what) + ", but: " + sentence(problem);
-          tell({{}, happening::step_done, name, {}, {}, text});
+          tell(step_result(name, to_text(what), sentence(problem)));
           return {};
         }
       break;
@@ -194,7 +191,8 @@ void virtual_performance::replay(const std::string& group) {
                                                  std::chrono::seconds{1});
     const auto left_out = [group, broker, index = step_](const std::string& why) {
       const auto text = std::string{left_out_text} + "the reset on " + broker + ", because " + why;
-      return event{{}, happening::said, group, {}, {}, text, index};
+      return tagged(event_tag::step_left_out,
+                    event{{}, happening::said, group, {}, {}, text, index});
     };
     if (!stats) {
       tell(left_out(sentence(stats.error())));
@@ -218,13 +216,11 @@ void virtual_performance::replay(const std::string& group) {
 /// The leading controller sees to it, while everybody goes on.
 void virtual_performance::promote(const std::string& member, int index) {
   const auto end = [this, member, index](const std::string& problem) {
-    tell({{},
-          happening::step_done,
-          member,
-          {},
-          {},
-          member + (problem.empty() ? " was promoted" : " was not promoted: " + problem),
-          index});
+    tell({.what = happening::step_done,
+          .who = member,
+          .text = member + (problem.empty() ? " was promoted" : " was not promoted: " + problem),
+          .step = index,
+          .tag = problem.empty() ? event_tag::none : event_tag::step_failed});
   };
   const auto broker = broker_name_of(story_, member);
   const auto members = members_of(story_, broker);
@@ -324,8 +320,10 @@ void virtual_performance::damage(const std::string& broker) {
   for (const auto& place : places)
     tell({{}, happening::said, broker, {}, {}, "the disk flips " + place});
   if (problem)
-    tell(
-      {{}, happening::step_done, broker, {}, {}, "no record was corrupted: " + sentence(problem)});
+    tell({.what = happening::step_done,
+          .who = broker,
+          .text = "no record was corrupted: " + sentence(problem),
+          .tag = event_tag::step_failed});
 }
 
 // -- moments in a broker's work -------------------------------------------------------------------
@@ -380,7 +378,8 @@ void virtual_performance::reached(log_moment what, const std::string& broker) {
   cluster_.system.later({}, [this, others, index = waiting.index] {
     const auto interrupted = std::exchange(step_, index); // a step may be waiting for an answer
     if (const auto problem = carry_out(others))
-      tell({{}, happening::step_done, "", {}, {}, "a step failed: " + sentence(problem)});
+      tell(tagged(event_tag::step_failed,
+                  {{}, happening::step_done, "", {}, {}, "a step failed: " + sentence(problem)}));
     step_ = interrupted;
   });
 }

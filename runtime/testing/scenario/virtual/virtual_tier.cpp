@@ -86,8 +86,7 @@ virtual_performance::tier_mistakes& virtual_performance::mistakes() {
 caf::error virtual_performance::make_tier_mistake(const step& what) {
   auto& made = mistakes();
   const auto report = [&](const std::string& who, const caf::error& problem) {
-    const auto but = problem ? ", but: " + cafmq::sentence(problem) : "";
-    tell({{}, happening::step_done, who, {}, {}, to_text(what) + but});
+    tell(step_result(who, to_text(what), problem ? cafmq::sentence(problem) : ""));
   };
   if (what.what == deed::mistype_retention) {
     made.topics.insert(what.topic);

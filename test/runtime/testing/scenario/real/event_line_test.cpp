@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "runtime/system/json_log_line.hpp"
 #include "runtime/testing/scenario/real/event_line.hpp"
 
 using namespace cafmq::scenario;
@@ -39,13 +40,21 @@ TEST_CASE("event_line: what is no event is not read as one") {
 }
 
 TEST_CASE("parse_log_line: lines from info on have a time and a sentence") {
-  const auto line = parse_log_line("1970-01-01T00:00:01.500+00:00 info broker-ready: it serves");
+  using cafmq::log::level;
+  const auto read_back = [](const cafmq::log::line& what) {
+    return parse_log_line(cafmq::json_log_line(what, 1'500, {}));
+  };
+  CHECK(read_back({level::info, "duty-changed", "any words", {{"replicaRole", "master"}}})
+          .value()
+          .replica_role
+        == "master");
+  const auto line = read_back({level::info, "broker-ready", "it serves"});
   REQUIRE(line);
   CHECK(line->at == 1'500);
   CHECK(line->text == "broker-ready: it serves");
-  CHECK(parse_log_line("1970-01-01T00:00:01.500+00:00 warning disk-full: it is full")->text
+  CHECK(read_back({level::warn, "disk-full", "it is full"})->text
         == "warning: disk-full: it is full");
-  CHECK_FALSE(parse_log_line("1970-01-01T00:00:01.500+00:00 debug tick: it ticks"));
+  CHECK_FALSE(read_back({level::debug, "tick", "it ticks"}));
   CHECK_FALSE(parse_log_line("cafmq: the port is taken"));
   CHECK_FALSE(parse_log_line(""));
 }

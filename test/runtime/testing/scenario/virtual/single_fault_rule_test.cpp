@@ -26,7 +26,7 @@ indexes left_out(const std::string& steps, const std::string& strict = "true") {
   CHECK(played->kept_all());
   indexes found;
   for (const auto& one : played->run.events)
-    if (one.text.starts_with(left_out_text)) found.push_back(one.step);
+    if (one.tag == event_tag::step_left_out) found.push_back(one.step);
   return found;
 }
 
