@@ -1,16 +1,48 @@
 #include "messages/errors.hpp"
 
+#include <algorithm>
 #include <caf/exit_reason.hpp>
 #include <caf/message.hpp>
 #include <caf/sec.hpp>
+#include <cassert>
+#include <string_view>
 
 namespace cafmq {
 
 namespace {
 
-/// Clients match it, so it never changes.
-constexpr const char* quota_mark = "rate quota exceeded: ";
-constexpr const char* layout_mark = "the queue layout is changing: ";
+/// Released peers and RocketMQ's protocol carry only a code and one string. So a reason travels as
+/// a tag before the context. Tags are part of the wire format, and never change.
+struct reason_encoding {
+  error_reason reason;
+  errc code;
+  std::string_view tag;
+};
+
+constexpr reason_encoding reason_encodings[] = {
+  {error_reason::rate_quota, errc::system_busy, "rate quota exceeded: "},
+  {error_reason::lite_subscription_quota, errc::system_busy, "subscription quota exceeded: "},
+  {error_reason::lite_topic_quota, errc::system_busy, "lite topic quota exceeded: "},
+  {error_reason::layout_change, errc::service_not_available, "the queue layout is changing: "},
+  {error_reason::tier_unreadable, errc::service_not_available, "tiered storage cannot be read: "},
+  {error_reason::wrong_message_type, errc::message_illegal, "wrong message type: "},
+  {error_reason::delay_too_long, errc::message_illegal, "delay too long: "},
+  {error_reason::body_too_large, errc::message_illegal, "message too large: "},
+  {error_reason::properties_too_large, errc::message_illegal, "properties too large: "},
+};
+
+/// Brokers up to release 1.3 send these reasons without a tag, and with these words.
+constexpr reason_encoding untagged_reasons[] = {
+  {error_reason::lite_subscription_quota, errc::system_busy, " lite subscriptions"},
+  {error_reason::lite_topic_quota, errc::system_busy, " lite topics of "},
+  {error_reason::tier_unreadable, errc::service_not_available, " tiered storage"},
+  {error_reason::wrong_message_type, errc::message_illegal, " takes messages of type "},
+  {error_reason::delay_too_long, errc::message_illegal, "(timerMaxDelaySec)"},
+  {error_reason::body_too_large, errc::message_illegal, "(maxMessageSize"},
+  {error_reason::body_too_large, errc::message_illegal, " has a body of "},
+  {error_reason::properties_too_large, errc::message_illegal, "the properties of a message "},
+  {error_reason::properties_too_large, errc::message_illegal, " bytes of properties "},
+};
 
 } // namespace
 
@@ -58,21 +90,34 @@ caf::error make_error(errc code, std::string context) {
   return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(context))};
 }
 
-caf::error make_quota_error(const std::string& context) {
-  return make_error(errc::system_busy, quota_mark + context);
+caf::error make_error(error_reason reason, const std::string& context) {
+  const auto* found = std::ranges::find(reason_encodings, reason, &reason_encoding::reason);
+  assert(found != std::end(reason_encodings));
+  return make_error(found->code, std::string{found->tag} + context);
 }
 
-bool is_quota_error(const caf::error& x) {
-  return code_of(x) == errc::system_busy && sentence(x).starts_with(quota_mark);
+error_reason reason_of(const caf::error& x) {
+  if (!x) return error_reason::none;
+  const auto code = code_of(x);
+  const auto text = sentence(x);
+  for (const auto& one : reason_encodings)
+    if (one.code == code && text.starts_with(one.tag)) return one.reason;
+  for (const auto& one : untagged_reasons)
+    if (one.code == code && text.find(one.tag) != std::string::npos) return one.reason;
+  return error_reason::none;
 }
+
+caf::error make_quota_error(const std::string& context) {
+  return make_error(error_reason::rate_quota, context);
+}
+
+bool is_quota_error(const caf::error& x) { return reason_of(x) == error_reason::rate_quota; }
 
 caf::error make_layout_error(const std::string& context) {
-  return make_error(errc::service_not_available, layout_mark + context);
+  return make_error(error_reason::layout_change, context);
 }
 
-bool is_layout_error(const caf::error& x) {
-  return code_of(x) == errc::service_not_available && sentence(x).starts_with(layout_mark);
-}
+bool is_layout_error(const caf::error& x) { return reason_of(x) == error_reason::layout_change; }
 
 caf::error outdated_server_error() {
   return make_error(errc::not_supported,

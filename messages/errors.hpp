@@ -19,12 +19,29 @@ inline caf::error make_error(errc code) {
 /// An error with its context: what, where and what to do, in one sentence.
 caf::error make_error(errc code, std::string context);
 
-/// A refusal by a rate quota. Its code is system_busy, which every protocol has a throttling code
-/// for. Its sentence tells it from other causes, because only that passes all protocols unchanged.
+/// Tells apart the errors of one code that a program must treat differently.
+enum class error_reason : std::uint8_t {
+  none,
+  rate_quota,
+  lite_subscription_quota,
+  lite_topic_quota,
+  layout_change, ///< the queue of a send must be chosen again from a current route
+  tier_unreadable,
+  wrong_message_type,
+  delay_too_long,
+  body_too_large,
+  properties_too_large,
+};
+
+/// An error with the code of `reason`. Pre: `reason` is not `none`.
+caf::error make_error(error_reason reason, const std::string& context);
+error_reason reason_of(const caf::error& x);
+
+/// For `error_reason::rate_quota`.
 caf::error make_quota_error(const std::string& context);
 bool is_quota_error(const caf::error& x);
 
-/// service_not_available, for a send whose queue must be chosen again from a current route.
+/// For `error_reason::layout_change`.
 caf::error make_layout_error(const std::string& context);
 bool is_layout_error(const caf::error& x);
 

@@ -53,9 +53,9 @@ caf::error check_lite_sync(const sync_lite_topics& request) {
     return refuse("a lite topic can start with at most its last " + std::to_string(lite_tail_max)
                   + " messages");
   if (request.names.size() > lite_subscriptions_max)
-    return make_error(errc::system_busy, "a consumer may have "
-                                           + std::to_string(lite_subscriptions_max)
-                                           + " lite subscriptions");
+    return make_error(error_reason::lite_subscription_quota,
+                      "a consumer may have " + std::to_string(lite_subscriptions_max)
+                        + " lite subscriptions");
   for (const auto& name : request.names)
     if (auto refused = check_lite_name(name)) return refused;
   return {};

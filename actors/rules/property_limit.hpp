@@ -22,9 +22,9 @@ inline caf::error check_sent_properties(std::string_view topic, std::size_t byte
       ? properties_bytes_max
       : sent_properties_bytes_max;
   if (bytes <= limit) return {};
-  return make_error(errc::message_illegal, "the properties of a message for " + std::string{topic}
-                                             + " take " + std::to_string(bytes)
-                                             + " bytes; the limit is " + std::to_string(limit));
+  return make_error(error_reason::properties_too_large,
+                    "the properties of a message for " + std::string{topic} + " take "
+                      + std::to_string(bytes) + " bytes; the limit is " + std::to_string(limit));
 }
 
 } // namespace cafmq

@@ -88,7 +88,7 @@ caf::expected<std::vector<std::uint8_t>> put_off(const record_view& message, que
   append_property(properties, real_queue, std::to_string(own.value));
   if (due > 0) append_property(properties, due_time, std::to_string(due));
   if (properties.size() > properties_bytes_max)
-    return make_error(errc::message_illegal,
+    return make_error(error_reason::properties_too_large,
                       "a delayed message for " + std::string{message.topic} + " has "
                         + std::to_string(properties.size())
                         + " bytes of properties with the name of its queue; the limit is "
@@ -110,7 +110,7 @@ caf::expected<std::vector<std::uint8_t>> half_of(const record_view& message, que
   append_property(properties, producer_group, group);
   constexpr std::size_t room_for_checks = 64;
   if (properties.size() > properties_bytes_max - room_for_checks)
-    return make_error(errc::message_illegal,
+    return make_error(error_reason::properties_too_large,
                       "a transactional message for " + std::string{message.topic} + " has "
                         + std::to_string(properties.size())
                         + " bytes of properties with those that the broker needs; the limit is "

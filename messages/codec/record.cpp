@@ -232,9 +232,10 @@ caf::expected<void> validate_drafts(std::span<const std::uint8_t> drafts, std::s
     if (record.born_timestamp < 0) // that marks the placeholders of lost messages
       return illegal("message " + std::to_string(seen) + " has a born time before 1970");
     if (record.body.size() > static_cast<std::size_t>(limits.body_bytes_max))
-      return illegal("message " + std::to_string(seen) + " has a body of "
-                     + std::to_string(record.body.size()) + " bytes, the limit is "
-                     + std::to_string(limits.body_bytes_max));
+      return make_error(error_reason::body_too_large,
+                        "message " + std::to_string(seen) + " has a body of "
+                          + std::to_string(record.body.size()) + " bytes, the limit is "
+                          + std::to_string(limits.body_bytes_max));
     drafts = drafts.subspan(static_cast<std::size_t>(checked.size));
     ++seen;
   }

@@ -106,9 +106,7 @@ class tier_outage {
 public:
   bool accepts(const broker_info& broker, const caf::expected<found_messages>& answer) {
     if (answer) return true;
-    if (code_of(answer.error()) != errc::service_not_available
-        || sentence(answer.error()).find("tiered storage") == std::string::npos)
-      refuse(broker, answer.error());
+    if (reason_of(answer.error()) != error_reason::tier_unreadable) refuse(broker, answer.error());
     first_ = first_.value_or(std::pair{broker, answer.error()});
     return false;
   }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/rules/client_software.hpp"
+#include "actors/rules/definition_rules.hpp"
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "config/version.hpp"
@@ -387,6 +388,13 @@ std::string without_passwords(const std::string& users) {
   return all.dump();
 }
 
+bool has_authentication_off(admin& cluster, const broker_info& broker) {
+  const auto shown = cluster.settings(broker);
+  const auto is_on = [&](const char* key) { return setting_in(*shown, key) == "true"; };
+  return shown && !is_on("broker.aclEnable") && !is_on("broker.authenticationEnabled")
+         && !is_on("broker.authorizationEnabled");
+}
+
 /// Users and policies, as RocketMQ's tools get them from each broker.
 std::string show_access(page_ground& ground, const page_request&) {
   constexpr std::int32_t list_users = 3'005, list_policies = 3'010;
@@ -401,7 +409,8 @@ std::string show_access(page_ground& ground, const page_request&) {
         line.raw("users", without_passwords(users->body))
           .raw("policies", policies->body.empty() ? "[]" : policies->body);
       else
-        line.text("problem", users ? policies.sentence() : users.sentence());
+        line.text("problem", users ? policies.sentence() : users.sentence())
+          .flag("isAuthenticationOff", has_authentication_off(ground.watch.cluster(), one.broker));
     } else {
       line.text("problem",
                 one.broker.name.value + " at " + one.broker.address + " does not respond");

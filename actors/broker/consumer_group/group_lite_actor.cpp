@@ -30,7 +30,7 @@ void use_parent(pointer self, const topic_name& topic) {
 }
 
 caf::error too_many_backlogs(const consumer_group_state& state) {
-  return make_error(errc::system_busy,
+  return make_error(error_reason::lite_topic_quota,
                     "group " + state.parts.group.value + " has unconsumed messages in "
                       + std::to_string(lite_queue::backlogs_max) + " lite topics of one queue of "
                       + state.pops.lite.topic.value + "; consume them, or set "

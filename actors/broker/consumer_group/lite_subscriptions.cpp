@@ -10,7 +10,8 @@ namespace cafmq {
 caf::error lite_subscriptions::check_room(const sync_lite_topics& request,
                                           const name_set& named) const {
   const auto refuse = [&](const std::string& limit) {
-    return make_error(errc::system_busy, "group " + request.group.value + " may have " + limit);
+    return make_error(error_reason::lite_subscription_quota,
+                      "group " + request.group.value + " may have " + limit);
   };
   const auto known = members_.find(request.client);
   if (known == members_.end() && members_.size() >= members_max)

@@ -24,10 +24,10 @@ caf::error check_longest_delay(const send_batch& batch, wall_time_ms delay,
                                const store_config& store) {
   const std::chrono::milliseconds longest = store.timer_max_delay;
   if (delay <= longest.count()) return {};
-  return make_error(errc::message_illegal, "a message for topic " + batch.topic.value
-                                             + " is to be delivered in " + duration_text(delay)
-                                             + "; the limit is " + duration_text(longest.count())
-                                             + " (timerMaxDelaySec)");
+  return make_error(error_reason::delay_too_long,
+                    "a message for topic " + batch.topic.value + " is to be delivered in "
+                      + duration_text(delay) + "; the limit is " + duration_text(longest.count())
+                      + " (timerMaxDelaySec)");
 }
 
 caf::error mixed_delays(const send_batch& batch) {

@@ -121,7 +121,7 @@ caf::error check_send(const broker_config& config, const send_batch& batch) {
   const std::int64_t bytes_max =
     std::int64_t{config.store.max_message_size} + record_bytes_over_body_max;
   if (bytes > bytes_max)
-    return make_error(errc::message_illegal,
+    return make_error(error_reason::body_too_large,
                       "a batch of " + std::to_string(bytes) + " bytes exceeds the "
                         + std::to_string(bytes_max)
                         + " that a broker accepts in one request (maxMessageSize and 64 KiB)");
@@ -158,7 +158,7 @@ caf::error check_type(const topic_config& topic, const send_batch& batch) {
       return;
     }
     refused =
-      make_error(errc::message_illegal,
+      make_error(error_reason::wrong_message_type,
                  "topic " + topic.topic.value + " takes messages of type "
                    + std::string{name_of(wanted)} + ", not " + std::string{name_of(type)}
                    + (wanted == message_type::fifo ? "; give each message a message group"

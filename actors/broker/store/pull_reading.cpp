@@ -271,8 +271,8 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
 } // namespace
 
 caf::error catalog_incomplete() {
-  return make_error(errc::service_not_available,
-                    "this replica does not have the catalog of its tiered storage yet; try again");
+  return make_error(error_reason::tier_unreadable,
+                    "this replica does not have its catalog yet; try again");
 }
 
 caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,

@@ -16,24 +16,25 @@ constexpr std::size_t send_bytes_without_bodies_max = std::size_t{1024} * 1024;
 /// Far more than a send may have, so that a usual excess gets RocketMQ's code.
 constexpr std::size_t parsed_messages_max = 16'384;
 
-/// The broker has one code for these; its sentence names the rule.
-pb::Code code_of_illegal(std::string_view reason) {
-  const auto names = [&](std::string_view rule) { return reason.find(rule) != reason.npos; };
-  if (names("takes messages of type")) return pb::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE;
-  if (names("(timerMaxDelaySec)")) return pb::ILLEGAL_DELIVERY_TIME;
-  if (names("(maxMessageSize") || names(" body ")) return pb::MESSAGE_BODY_TOO_LARGE;
-  return names(" properties ") ? pb::MESSAGE_PROPERTIES_TOO_LARGE : pb::BAD_REQUEST;
+pb::Code code_of_illegal(error_reason reason) {
+  switch (reason) {
+    case error_reason::wrong_message_type: return pb::MESSAGE_PROPERTY_CONFLICT_WITH_TYPE;
+    case error_reason::delay_too_long: return pb::ILLEGAL_DELIVERY_TIME;
+    case error_reason::body_too_large: return pb::MESSAGE_BODY_TOO_LARGE;
+    case error_reason::properties_too_large: return pb::MESSAGE_PROPERTIES_TOO_LARGE;
+    default: return pb::BAD_REQUEST;
+  }
 }
 
-/// Likewise.
-pb::Code code_of_busy(std::string_view reason) {
-  if (reason.find(" lite subscriptions") != reason.npos)
-    return pb::LITE_SUBSCRIPTION_QUOTA_EXCEEDED;
-  return reason.find(" lite topics of ") != reason.npos ? pb::LITE_TOPIC_QUOTA_EXCEEDED
-                                                        : pb::TOO_MANY_REQUESTS;
+pb::Code code_of_busy(error_reason reason) {
+  switch (reason) {
+    case error_reason::lite_subscription_quota: return pb::LITE_SUBSCRIPTION_QUOTA_EXCEEDED;
+    case error_reason::lite_topic_quota: return pb::LITE_TOPIC_QUOTA_EXCEEDED;
+    default: return pb::TOO_MANY_REQUESTS;
+  }
 }
 
-pb::Code code_of_error(errc code, std::string_view reason) {
+pb::Code code_of_error(errc code, error_reason reason) {
   switch (code) {
     case errc::none: return pb::OK;
     case errc::system_busy: return code_of_busy(reason);
@@ -95,9 +96,7 @@ void for_each_field(std::string_view message, int number, Visit visit) {
 
 verdict verdict_of(const caf::error& why) {
   if (!why) return {};
-  auto reason = sentence(why);
-  const auto code = code_of_error(code_of(why), reason);
-  return {code, std::move(reason)};
+  return {code_of_error(code_of(why), reason_of(why)), sentence(why)};
 }
 
 void write(pb::Status& to, const verdict& what) {

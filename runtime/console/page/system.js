@@ -208,8 +208,8 @@ export const accessPage = {
   load: () => ask('access'),
   draw({brokers}) {
     const lists = alike(brokers);
-    const open = brokers.filter(({problem}) => problem?.includes('aclEnable'));
-    const silent = brokers.filter(({problem}) => problem && !problem.includes('aclEnable'));
+    const open = brokers.filter((one) => one.isAuthenticationOff);
+    const silent = brokers.filter((one) => one.problem && !one.isAuthenticationOff);
     return [
       heading(
         'Access',
