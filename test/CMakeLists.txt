@@ -104,7 +104,10 @@ set(cluster_command $<TARGET_FILE:test_cluster> --test-suite-exclude=privileged)
 cafmq_add_suite(cluster_replication test_cluster ${cluster_command} --source-file=${replication_files})
 cafmq_add_suite(cluster_single_loop test_cluster env CAFMQ_TEST_CORES=2 ${cluster_command}
                 --source-file=*/access_test.cpp,*/popping_commands_test.cpp,*/rolling_restart_test.cpp)
-set_tests_properties(cluster_replication cluster_single_loop PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+# The tests of commands again, with a password over the remoting protocol.
+cafmq_add_suite(cluster_password test_cluster env CAFMQ_TEST_PASSWORD=1 ${cluster_command}
+                --source-file=*_commands_test.cpp,*/trace_command_test.cpp,*/operating_test.cpp)
+set_tests_properties(cluster_replication cluster_single_loop cluster_password PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 
 # These need root, and are reported as skipped without it.
 foreach(name runtime cluster)

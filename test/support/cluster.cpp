@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
+#include <cstdlib>
 #include <doctest/doctest.h>
 #include <fstream>
 #include <netinet/in.h>
@@ -34,6 +35,9 @@ std::uint16_t port_of_system() {
 void append(std::vector<std::string>& to, const std::vector<std::string>& from) {
   to.insert(to.end(), from.begin(), from.end());
 }
+
+/// With it, brokers have a super user, as which `cluster::command` uses the remoting protocol.
+bool uses_password() { return std::getenv("CAFMQ_TEST_PASSWORD") != nullptr; }
 
 } // namespace
 
@@ -82,6 +86,10 @@ void cluster::start_member(const std::string& name, const std::string& broker, i
                 {"bindAddress", address},
                 {"namesrvAddr", name_servers()},
                 {"registerNameServerPeriod", 1000}};
+  if (uses_password()) {
+    settings["aclEnable"] = true;
+    settings["initAuthenticationUser"] = "tester:secret";
+  }
   if (!controller_names_.empty()) {
     settings["controllerAddr"] = controllers();
     settings["brokerRole"] = "SYNC_MASTER";
@@ -176,6 +184,11 @@ void cluster::kill(const std::string& name) { nodes_.at(name).kill(); }
 
 finished_process cluster::command(const std::vector<std::string>& command) const {
   auto words = program_at("clients");
+  if (uses_password()) {
+    const json user{{"protocol", "ROCKETMQ"}, {"accessKey", "tester"}, {"secretKey", "secret"}};
+    words.insert(words.begin(),
+                 {"/usr/bin/env", "CAFMQ_CONFIG=" + write_config("user", {{"client", user}})});
+  }
   append(words, command);
   append(words, {"-n", name_servers()});
   return run(std::move(words), 60s, log_of("commands"));
