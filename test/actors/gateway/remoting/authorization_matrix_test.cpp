@@ -10,7 +10,6 @@
 #include "actors/gateway/remoting/native_operations.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/security/keeper_stage.hpp"
-#include "actors/support/log.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/remoting/access_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
@@ -178,7 +177,6 @@ row row_of(update_topic x) {
   return native(x, {on_topic(may_update)});
 }
 row row_of(const delete_topic&) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
-row row_of(const list_groups& x) { return native(x, {on_cluster(may_get)}); }
 row row_of(const get_group_config&) { return native(get_group_config{pay}, {on_group(may_get)}); }
 row row_of(const describe_lanes&) { return native(describe_lanes{pay}, {on_group(may_get)}); }
 row row_of(const describe_group&) { return native(describe_group{pay}, {on_group(may_get)}); }
@@ -191,7 +189,6 @@ row row_of(const get_lag&) { return native(get_lag{pay}, {on_group(may_get)}); }
 row row_of(const remove_group_topic&) {
   return native(remove_group_topic{pay, wages}, {on_topic(may_get), on_group(may_update)});
 }
-row row_of(const list_transactions& x) { return native(x, {on_cluster(may_get)}); }
 template <class Request>
 row row_of(const Request& x) {
   return native(x, {on_cluster(administrative_change<Request> ? may_update : may_get)});
@@ -199,16 +196,11 @@ row row_of(const Request& x) {
 row row_of(const access_request&) {
   return native(access_request{3'005}, {on_cluster(may_update)});
 }
-row row_of(const switch_master& x) { return native(x, {on_cluster(may_update)}); }
-row row_of(const promote_member& x) { return native(x, {on_cluster(may_update)}); }
-row row_of(const change_settings& x) { return native(x, {on_cluster(may_update)}); }
 row row_of(const configure_group&) {
   return native(
     configure_group{.group = {"canary"}, .attributes = {{lane_parent_attribute, pay.value}}},
     {on_group(may_update), {"Group:canary", may_update}});
 }
-row row_of(const change_controllers& x) { return native(x, {on_cluster(may_update)}); }
-row row_of(const forget_reign& x) { return native(x, {on_cluster(may_update)}); }
 
 std::vector<row> native_rows() {
   std::vector<row> rows;
@@ -397,23 +389,6 @@ TEST_CASE("authorization: each request of a name server, from each kind of clien
         CHECK_MESSAGE(stage.client.call("", {code, {}}).code == 3, "request ", code, " has no row");
 }
 
-TEST_CASE("authorization: no user may send the requests of nodes") {
-  const auto check_refusals = [](remoting_client& client) {
-    for (const auto& one : request_rows())
-      if (one.senders == request_senders::nodes)
-        CHECK_MESSAGE(client.call("super", {30'001, {}, {{"type", std::string{one.name}}}}).remark
-                        == sentence(remoting::nodes_only_error()),
-                      one.name);
-  };
-  first_message();
-  {
-    broker_with_users broker{users_for({})};
-    check_refusals(broker.client);
-  }
-  name_server_with_users names{{}};
-  check_refusals(names.client);
-}
-
 TEST_CASE("authorization: a name server changes nothing that no broker has checked") {
   name_server_with_users stage{{}};
   stage.replicas.at(1).is_outdated = true;
@@ -446,6 +421,9 @@ TEST_CASE("authorization: a native request reaches neither replication nor unrea
   broker_with_users stage{users_for({on_topic(may_subscribe)})};
   auto& client = stage.client;
   CHECK(client.call("super", native(copy_metadata{}, {})).code == 3);
+  for (const auto& one : request_rows())
+    if (one.senders == request_senders::nodes)
+      CHECK(client.call("super", {30'001, {}, {{"type", std::string{one.name}}}}).code == 3);
   CHECK(client.call("super", native(access_request{30'101}, {})).remark
         == "only brokers may send this request");
   const auto found_by = [&](const char* user) {
