@@ -10,10 +10,9 @@
 #include "messages/topic_retention.hpp"
 #include "support/producing_stage.hpp"
 
-using namespace std::chrono_literals;
-
 namespace cafmq::test::lanes_test {
 
+using namespace std::chrono_literals;
 using attributes = std::map<std::string, std::string>;
 using keys = std::multiset<std::string>;
 

@@ -5,6 +5,7 @@
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "config/name_server_config.hpp"
 #include "messages/delay.hpp"
+#include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
@@ -240,6 +241,22 @@ void virtual_performance::elect_if_stuck(const std::string& broker, settling& so
   tell(step_result(broker, "a master is forced for " + broker,
                    problem ? cafmq::sentence(problem) : ""));
   so_far.last_help = now();
+}
+
+/// The master's disk has lost messages, and a replica that has them was away for longer than the
+/// master waits for it. That replica keeps its log, and does not follow.
+bool virtual_performance::is_left_to_operator(const std::string& slave) {
+  const auto status = status_of(cluster_.system, cluster_.broker(slave));
+  const auto says = [&](std::string_view words) {
+    return status && std::ranges::any_of(status->replication.problems, [=](const std::string& one) {
+             return one.find(words) != std::string::npos;
+           });
+  };
+  const bool has_reason =
+    (says("nothing in common") && has_step(story_, {deed::wipe_disk, deed::power_cut}))
+    || (says("the master lacks acknowledged messages") && !is_long_running(story_)
+        && has_step(story_, {deed::tear_disk, deed::power_cut}));
+  return has_reason && was_away(slave, 30s, story_, {events_, now(), now()});
 }
 
 /// A broker refuses to start if a step took synced bytes from the end of its log. The operator

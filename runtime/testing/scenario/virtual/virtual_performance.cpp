@@ -371,22 +371,6 @@ std::string virtual_performance::unfinished_copies(const std::string& broker) {
   return {};
 }
 
-/// The master's disk has lost messages, and a replica that has them was away for longer than the
-/// master waits for it. That replica keeps its log, and does not follow.
-bool virtual_performance::is_left_to_operator(const std::string& slave) {
-  const auto status = status_of(cluster_.system, cluster_.broker(slave));
-  const auto says = [&](std::string_view words) {
-    return status && std::ranges::any_of(status->replication.problems, [=](const std::string& one) {
-             return one.find(words) != std::string::npos;
-           });
-  };
-  const bool has_reason =
-    (says("nothing in common") && has_step(story_, {deed::wipe_disk, deed::power_cut}))
-    || (says("the master lacks acknowledged messages") && !is_long_running(story_)
-        && has_step(story_, {deed::tear_disk, deed::power_cut}));
-  return has_reason && was_away(slave, 30s, story_, {events_, now(), now()});
-}
-
 bool virtual_performance::has_damaged_copies() {
   return std::ranges::any_of(broker_names(story_), [this](const std::string& broker) {
     const auto master = master_of(broker);

@@ -10,6 +10,7 @@
 #include "actors/gateway/remoting/native_operations.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/security/keeper_stage.hpp"
+#include "actors/support/log.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/remoting/access_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
