@@ -36,6 +36,7 @@ function(cafmq_compile_together target)
   foreach(source ${ARGN})
     file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${source}")
     get_filename_component(folder "${path}" DIRECTORY)
+    string(REGEX REPLACE "/broker/(context|protocol|shared)$" "/broker" folder "${folder}") # too small for units of their own
     if(folder MATCHES "/gateway/grpc$")
       # It stays apart, so that no other unit reads the headers of protobuf.
     elseif(path MATCHES "^${server_files}")

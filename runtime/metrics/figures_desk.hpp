@@ -6,7 +6,7 @@
 #include <mutex>
 #include <optional>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/controller.hpp"
 #include "messages/handles/name_server.hpp"

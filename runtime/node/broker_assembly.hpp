@@ -13,11 +13,11 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
-#include "actors/broker/read_budget.hpp"
+#include "actors/broker/shared/load.hpp"
+#include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/store/store_directory.hpp"
 #include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"

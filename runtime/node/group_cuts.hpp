@@ -5,7 +5,7 @@
 #include <caf/send.hpp>
 #include <memory>
 
-#include "actors/broker/cut_table.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles/store.hpp"

@@ -6,8 +6,8 @@
 #include <thread>
 #include <utility>
 
-#include "actors/broker/load.hpp"
 #include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/broker/reset_records.hpp"
+#include "actors/broker/protocol/reset_records.hpp"
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/small_files.hpp"

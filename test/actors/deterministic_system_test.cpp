@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 #include <vector>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"

@@ -3,9 +3,9 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include "actors/broker/lag/lag_monitor_actor.hpp"
-#include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/reading/group_reader_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/support/safe_actor.hpp"

@@ -22,6 +22,7 @@ IMPURE = re.compile(r"\b(std::this_thread|std::thread\b|std::chrono::(system|ste
 PURE_EXCEPTIONS = {"actors/support/log.cpp", "actors/support/safe_actor.hpp"}
 SHARED = ("actors/support/", "actors/rules/")
 ALSO_ALLOWED = [
+    ("actors/broker/", ("actors/broker/context/", "actors/broker/protocol/", "actors/broker/shared/")),
     ("actors/broker/", "actors/broker/store/store_view.hpp"),
     ("actors/broker/store/", "actors/broker/store/"),
     (("actors/broker/metadata_store/", "actors/broker/replication/"), "actors/broker/metadata_store/legacy/"),

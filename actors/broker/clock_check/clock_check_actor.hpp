@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "actors/broker/replica_clocks.hpp"
-#include "actors/broker/second_clock.hpp"
+#include "actors/broker/protocol/second_clock.hpp"
+#include "actors/broker/shared/replica_clocks.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/client.hpp"
 #include "messages/message_carrier.hpp"

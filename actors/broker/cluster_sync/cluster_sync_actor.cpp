@@ -4,9 +4,9 @@
 #include <caf/stateful_actor.hpp>
 #include <utility>
 
-#include "actors/broker/cluster_lookup_actor.hpp"
 #include "actors/broker/cluster_sync/group_starts_actor.hpp"
 #include "actors/broker/cluster_sync/sync_plan.hpp"
+#include "actors/broker/context/cluster_lookup_actor.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"

@@ -3,7 +3,7 @@
 #include <caf/actor.hpp>
 #include <memory>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
 #include "messages/handles/store.hpp"

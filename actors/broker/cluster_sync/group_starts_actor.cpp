@@ -2,7 +2,7 @@
 
 #include <caf/event_based_actor.hpp>
 
-#include "actors/broker/broadcast_members.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/support/countdown.hpp"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/broker/consumer_group/queue_facts.hpp"
-#include "actors/broker/cut_table.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 #include "messages/choosing_members.hpp"
 
 namespace cafmq {

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "actors/broker/broadcast_members.hpp"
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
 #include "actors/broker/consumer_group/group_choosers_actor.hpp"
 #include "actors/broker/consumer_group/group_lane_actor.hpp"
@@ -19,6 +18,7 @@
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/rules/client_cut_off.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/request_actor.hpp"

@@ -3,9 +3,9 @@
 #include <functional>
 #include <vector>
 
-#include "actors/broker/cut_table.hpp"
-#include "actors/broker/log_past.hpp"
-#include "actors/broker/read_budget.hpp"
+#include "actors/broker/shared/cut_table.hpp"
+#include "actors/broker/shared/log_past.hpp"
+#include "actors/broker/shared/read_budget.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/groups.hpp"

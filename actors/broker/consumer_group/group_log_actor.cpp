@@ -5,7 +5,7 @@
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
-#include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/rules/confirmation.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"

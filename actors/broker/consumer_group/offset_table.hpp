@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "actors/broker/log_past.hpp"
+#include "actors/broker/shared/log_past.hpp"
 #include "messages/groups.hpp"
 
 namespace cafmq {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
-#include "actors/broker/granted_read_actor.hpp"
+#include "actors/broker/context/granted_read_actor.hpp"
 
 namespace cafmq::consumers {
 

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/progress_machine.hpp"
-#include "actors/broker/reset_records.hpp"
+#include "actors/broker/protocol/reset_records.hpp"
 #include "actors/rules/start_position.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"

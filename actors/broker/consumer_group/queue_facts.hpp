@@ -4,8 +4,8 @@
 #include <functional>
 #include <optional>
 
-#include "actors/broker/cut_table.hpp"
-#include "actors/broker/log_past.hpp"
+#include "actors/broker/shared/cut_table.hpp"
+#include "actors/broker/shared/log_past.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/consuming.hpp"
 

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/lag_messages.hpp"
-#include "actors/broker/load.hpp"
-#include "actors/broker/operation_messages.hpp"
-#include "actors/broker/read_messages.hpp"
-#include "actors/broker/write_lease.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
+#include "actors/broker/protocol/operation_messages.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/shared/load.hpp"
+#include "actors/broker/shared/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"

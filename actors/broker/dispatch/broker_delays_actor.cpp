@@ -11,7 +11,7 @@
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
-#include "actors/broker/timer_messages.hpp"
+#include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"

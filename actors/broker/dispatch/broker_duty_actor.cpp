@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "actors/broker/cut_table.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
@@ -19,6 +18,7 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/log_origin.hpp"
 #include "actors/rules/name_rules.hpp"

@@ -7,9 +7,9 @@
 #include <set>
 #include <vector>
 
-#include "actors/broker/broadcast_members.hpp"
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/support/rate_meter.hpp"
 
 namespace cafmq::front_door {

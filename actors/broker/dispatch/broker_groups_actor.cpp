@@ -14,7 +14,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
-#include "actors/broker/light_messages.hpp"
+#include "actors/broker/protocol/light_messages.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/lite_rules.hpp"

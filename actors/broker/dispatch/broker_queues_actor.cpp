@@ -16,7 +16,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/send_quotas.hpp"
-#include "actors/broker/group_messages.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"

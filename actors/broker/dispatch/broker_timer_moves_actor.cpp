@@ -7,7 +7,7 @@
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/timer_messages.hpp"
+#include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <memory>
 
-#include "actors/broker/lag_messages.hpp"
-#include "actors/broker/published_lanes.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
+#include "actors/broker/shared/published_lanes.hpp"
 
 namespace caf {
 class actor_system;

@@ -3,7 +3,7 @@
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
-#include "actors/broker/light_messages.hpp"
+#include "actors/broker/protocol/light_messages.hpp"
 #include "actors/rules/light_rules.hpp"
 
 namespace cafmq::front_door {

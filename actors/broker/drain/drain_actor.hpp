@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/broker/operation_messages.hpp"
+#include "actors/broker/protocol/operation_messages.hpp"
 #include "config/broker_config.hpp"
 #include "messages/client.hpp"
 

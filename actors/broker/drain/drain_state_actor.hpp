@@ -9,7 +9,7 @@
 #include <set>
 #include <vector>
 
-#include "actors/broker/cluster_lookup_actor.hpp"
+#include "actors/broker/context/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_actor.hpp"
 #include "actors/rules/confirmation.hpp"
 #include "actors/rules/definition_rules.hpp"

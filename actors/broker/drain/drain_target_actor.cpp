@@ -1,7 +1,7 @@
 // The broker that takes over from a drained one.
 #include <algorithm>
 
-#include "actors/broker/cluster_lookup_actor.hpp"
+#include "actors/broker/context/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/broker/lag_messages.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles/store.hpp"
 

@@ -5,9 +5,9 @@
 #include <memory>
 #include <optional>
 
-#include "actors/broker/broker_context_actor.hpp"
-#include "actors/broker/published_lanes.hpp"
-#include "actors/broker/read_messages.hpp"
+#include "actors/broker/context/broker_context_actor.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/shared/published_lanes.hpp"
 
 namespace cafmq {
 

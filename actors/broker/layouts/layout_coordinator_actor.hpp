@@ -4,9 +4,9 @@
 #include <functional>
 #include <memory>
 
-#include "actors/broker/broker_peers_actor.hpp"
-#include "actors/broker/load.hpp"
-#include "actors/broker/read_messages.hpp"
+#include "actors/broker/context/broker_peers_actor.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/shared/load.hpp"
 
 namespace cafmq {
 

@@ -7,8 +7,8 @@
 #include <caf/typed_response_promise.hpp>
 #include <utility>
 
-#include "actors/broker/group_messages.hpp"
 #include "actors/broker/light/light_wait_list.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"

@@ -9,8 +9,8 @@
 #include <set>
 #include <utility>
 
-#include "actors/broker/group_messages.hpp"
 #include "actors/broker/message_queue/pull_wait_list.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"

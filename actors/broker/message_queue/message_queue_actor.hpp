@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
-#include "actors/broker/load.hpp"
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "config/broker_config.hpp"
 
 namespace caf {

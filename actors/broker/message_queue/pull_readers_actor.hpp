@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "messages/handles/store.hpp"
 
 namespace caf {

@@ -11,14 +11,14 @@
 #include <set>
 #include <vector>
 
-#include "actors/broker/broadcast_members.hpp"
-#include "actors/broker/epoch_record.hpp"
-#include "actors/broker/light_messages.hpp"
-#include "actors/broker/metadata_messages.hpp"
 #include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
-#include "actors/broker/retention_messages.hpp"
-#include "actors/broker/site_messages.hpp"
+#include "actors/broker/protocol/epoch_record.hpp"
+#include "actors/broker/protocol/light_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
+#include "actors/broker/protocol/site_messages.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/operations.hpp"
 

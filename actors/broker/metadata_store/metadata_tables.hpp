@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/broker/cut_table.hpp"
-#include "actors/broker/log_past.hpp"
+#include "actors/broker/shared/cut_table.hpp"
+#include "actors/broker/shared/log_past.hpp"
 #include "actors/broker/topic_readers.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
-#include "actors/broker/operation_messages.hpp"
+#include "actors/broker/protocol/operation_messages.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/settings_overlay.hpp"

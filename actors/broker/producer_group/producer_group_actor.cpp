@@ -8,7 +8,7 @@
 #include <map>
 
 #include "actors/broker/producer_group/producer_table.hpp"
-#include "actors/broker/producer_group_messages.hpp"
+#include "actors/broker/protocol/producer_group_messages.hpp"
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"

@@ -9,9 +9,9 @@
 #include <map>
 #include <utility>
 
-#include "actors/broker/granted_read_actor.hpp"
-#include "actors/broker/published_lanes.hpp"
+#include "actors/broker/context/granted_read_actor.hpp"
 #include "actors/broker/reading/rate_limiter.hpp"
+#include "actors/broker/shared/published_lanes.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"

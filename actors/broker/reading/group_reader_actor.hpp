@@ -1,6 +1,6 @@
 #pragma once
 
-#include "actors/broker/read_messages.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
 
 namespace caf {
 class actor_system;

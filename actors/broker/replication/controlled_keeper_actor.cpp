@@ -7,13 +7,13 @@
 #include <caf/typed_response_promise.hpp>
 #include <utility>
 
-#include "actors/broker/damage_restoring.hpp"
-#include "actors/broker/epoch_record.hpp"
-#include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/protocol/damage_restoring.hpp"
+#include "actors/broker/protocol/epoch_record.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
+#include "actors/broker/protocol/second_clock.hpp"
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
-#include "actors/broker/second_clock.hpp"
 #include "actors/rules/quorum.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/rules/site_rules.hpp"

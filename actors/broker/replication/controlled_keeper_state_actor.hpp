@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/protocol/replication_messages.hpp"
+#include "actors/broker/protocol/site_messages.hpp"
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/disk_watch.hpp"
 #include "actors/broker/replication/sync_members.hpp"
-#include "actors/broker/replication_messages.hpp"
-#include "actors/broker/site_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/operations.hpp"

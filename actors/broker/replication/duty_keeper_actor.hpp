@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "actors/broker/load.hpp"
-#include "actors/broker/write_lease.hpp"
+#include "actors/broker/shared/load.hpp"
+#include "actors/broker/shared/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/broker.hpp"

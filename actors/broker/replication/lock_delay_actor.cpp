@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
 
-#include "actors/broker/lock_delay.hpp"
+#include "actors/broker/protocol/lock_delay.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/support/request_actor.hpp"
 

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/learner_requests_actor.hpp"
 #include "actors/broker/replication/log_follower_state_actor.hpp"
 #include "actors/broker/replication/piece_end.hpp"
-#include "actors/broker/retention_messages.hpp"
 #include "actors/rules/log_origin.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/support/hosted_actor.hpp"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/protocol/damage_restoring.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"

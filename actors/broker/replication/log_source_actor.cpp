@@ -10,10 +10,10 @@
 #include <optional>
 #include <utility>
 
+#include "actors/broker/protocol/replication_messages.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/copy_table.hpp"
 #include "actors/broker/replication/piece_end.hpp"
-#include "actors/broker/replication_messages.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"

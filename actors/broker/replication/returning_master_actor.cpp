@@ -3,7 +3,7 @@
 #include <caf/actor_cast.hpp>
 #include <utility>
 
-#include "actors/broker/damage_restoring.hpp"
+#include "actors/broker/protocol/damage_restoring.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/log.hpp"

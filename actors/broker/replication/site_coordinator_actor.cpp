@@ -8,10 +8,10 @@
 #include <optional>
 #include <utility>
 
+#include "actors/broker/protocol/site_messages.hpp"
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/learner_actor.hpp"
 #include "actors/broker/replication/site_directory_actor.hpp"
-#include "actors/broker/site_messages.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"

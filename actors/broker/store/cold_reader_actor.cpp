@@ -12,9 +12,9 @@
 #include <string>
 #include <utility>
 
-#include "actors/broker/damage_restoring.hpp"
-#include "actors/broker/lag_messages.hpp"
-#include "actors/broker/retention_messages.hpp"
+#include "actors/broker/protocol/damage_restoring.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/posted_task_actor.hpp"

@@ -5,8 +5,8 @@
 #include <memory>
 #include <vector>
 
-#include "actors/broker/load.hpp"
-#include "actors/broker/read_budget.hpp"
+#include "actors/broker/shared/load.hpp"
+#include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"

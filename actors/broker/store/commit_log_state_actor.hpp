@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "actors/broker/metadata_messages.hpp"
-#include "actors/broker/replication_messages.hpp"
-#include "actors/broker/retention_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
+#include "actors/broker/protocol/replication_messages.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/copy_waiters.hpp"

@@ -1,9 +1,9 @@
 #pragma once
 
+#include "actors/broker/shared/write_lease.hpp"
 #include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
 #include "actors/broker/store/tier/tier_uploader.hpp"
-#include "actors/broker/write_lease.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles/store.hpp"
 #include "messages/message_carrier.hpp"

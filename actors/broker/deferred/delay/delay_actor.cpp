@@ -11,7 +11,7 @@
 #include "actors/broker/deferred/delay/scheduled_search_actor.hpp"
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
-#include "actors/broker/timer_messages.hpp"
+#include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"

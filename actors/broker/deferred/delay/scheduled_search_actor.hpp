@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "actors/broker/timer_messages.hpp"
+#include "actors/broker/protocol/timer_messages.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/handles/broker.hpp"

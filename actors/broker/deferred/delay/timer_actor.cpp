@@ -10,7 +10,7 @@
 #include "actors/broker/deferred/delay/scheduled_search_actor.hpp"
 #include "actors/broker/deferred/delay/timer_index.hpp"
 #include "actors/broker/deferred/delivery_actor.hpp"
-#include "actors/broker/timer_messages.hpp"
+#include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/delay.hpp"

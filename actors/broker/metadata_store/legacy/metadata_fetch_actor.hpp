@@ -6,7 +6,7 @@
 #include <functional>
 #include <memory>
 
-#include "actors/broker/metadata_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/replication.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "actors/broker/reset_records.hpp"
+#include "actors/broker/protocol/reset_records.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/big_endian.hpp"

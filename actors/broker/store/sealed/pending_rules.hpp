@@ -10,7 +10,7 @@
 #include <span>
 #include <vector>
 
-#include "actors/broker/retention_messages.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/store/clock_jumps.hpp"
 #include "actors/broker/store/sealed/compaction_plan.hpp"
 #include "actors/broker/store/store_contents.hpp"

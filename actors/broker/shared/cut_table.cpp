@@ -1,6 +1,6 @@
-#include "actors/broker/cut_table.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 
-#include "actors/broker/broadcast_members.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 
 namespace cafmq {
 

@@ -1,4 +1,4 @@
-#include "actors/broker/granted_read_actor.hpp"
+#include "actors/broker/context/granted_read_actor.hpp"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/published_lanes.hpp"
+#include "actors/broker/shared/published_lanes.hpp"
 
 namespace cafmq::published_lanes_test {
 

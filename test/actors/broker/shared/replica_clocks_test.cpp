@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/replica_clocks.hpp"
+#include "actors/broker/shared/replica_clocks.hpp"
 
 namespace cafmq::replica_clocks_test {
 

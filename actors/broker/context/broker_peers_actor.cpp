@@ -1,4 +1,4 @@
-#include "actors/broker/broker_peers_actor.hpp"
+#include "actors/broker/context/broker_peers_actor.hpp"
 
 #include <algorithm>
 

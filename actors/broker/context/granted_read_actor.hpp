@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "actors/broker/read_messages.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
 
 namespace caf {
 class scheduled_actor;

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/cut_table.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 
 namespace cafmq::cut_table_test {
 

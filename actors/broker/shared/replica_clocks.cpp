@@ -1,4 +1,4 @@
-#include "actors/broker/replica_clocks.hpp"
+#include "actors/broker/shared/replica_clocks.hpp"
 
 #include <algorithm>
 #include <vector>

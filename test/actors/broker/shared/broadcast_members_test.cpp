@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/broadcast_members.hpp"
-#include "actors/broker/cut_table.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
+#include "actors/broker/shared/cut_table.hpp"
 
 namespace cafmq::broadcast_members_test {
 

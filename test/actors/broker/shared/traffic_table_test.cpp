@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/load.hpp"
+#include "actors/broker/shared/load.hpp"
 
 namespace traffic_table_test {
 

@@ -8,8 +8,8 @@
 #include <mutex>
 #include <string>
 
-#include "actors/broker/queue_counts.hpp"
-#include "actors/broker/traffic_table.hpp"
+#include "actors/broker/shared/queue_counts.hpp"
+#include "actors/broker/shared/traffic_table.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/site_forwarding.hpp"
 #include "messages/admin.hpp"

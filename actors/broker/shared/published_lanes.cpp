@@ -1,4 +1,4 @@
-#include "actors/broker/published_lanes.hpp"
+#include "actors/broker/shared/published_lanes.hpp"
 
 #include <algorithm>
 

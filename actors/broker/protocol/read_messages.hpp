@@ -3,7 +3,7 @@
 #include <memory>
 #include <vector>
 
-#include "actors/broker/group_messages.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/rules/read_policy.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/handles/store.hpp"

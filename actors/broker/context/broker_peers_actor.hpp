@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/broker_context_actor.hpp"
+#include "actors/broker/context/broker_context_actor.hpp"
 #include "messages/client.hpp"
 #include "messages/handles/name_server.hpp"
 #include "messages/ordering.hpp"

@@ -1,4 +1,4 @@
-#include "actors/broker/traffic_table.hpp"
+#include "actors/broker/shared/traffic_table.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -1,4 +1,4 @@
-#include "actors/broker/broadcast_members.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 
 #include <algorithm>
 #include <string_view>
