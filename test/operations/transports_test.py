@@ -1,0 +1,114 @@
+"""A user's password, over the remoting protocol, gets the same responses as an operator, over the native protocol.
+
+The suite `cluster_password` of ctest has the commands for topics, groups and messages. This file has those for a whole cluster."""
+
+import json
+
+import pytest
+from harness.cluster import SMALL_STORE, Cluster
+from harness.controlled import ControlledCluster
+from harness.ports import LOOPBACK, free_port
+from harness.waiting import wait_for
+
+EAST, WEST = ([f"127.0.78.{first + number}" for number in range(3)] for first in (1, 11))
+
+
+class ClusterWithUsers(ControlledCluster):
+    def add(self, name, settings=None, **options):
+        settings.get("broker", {}).update(aclEnable=True, initAuthenticationUser="admin:secret", drainGracePeriod=1000)
+        return super().add(name, settings, **options)
+
+
+@pytest.fixture(params=["native", "password"])
+def nodes(request):
+    with ClusterWithUsers() as cluster:
+        if request.param == "password":
+            file = cluster.folder / "user.json"
+            file.write_text(json.dumps({"client": {"protocol": "ROCKETMQ", "accessKey": "admin", "secretKey": "secret"}}))
+            cluster.environment["CAFMQ_CONFIG"] = str(file)
+        cluster.boot()
+        cluster.add_broker("broker-a")
+        cluster.run("topic create orders --queues 1")
+        yield cluster
+
+
+def test_settings_lanes_and_users(nodes):
+    usual = nodes.values("broker-a", "maxMessageSize")
+    nodes.run("config set maxMessageSize=2000")
+    assert nodes.values("broker-a", "maxMessageSize") == ["2000"] * 2
+    nodes.run("config reset maxMessageSize")
+    assert nodes.values("broker-a", "maxMessageSize") == usual
+
+    nodes.run("group set billing --retries 3")
+    nodes.run("group reset billing --topic orders --to first --yes")
+    for verb, options, shown in ("create", "--percent 10", ("open", 10)), ("set", "--percent 20", ("open", 20)), ("close", "", ("closed", 20)):
+        lane, = nodes.ask(f"group lane {verb} billing canary {options}")
+        assert (lane["state"], lane["percent"]) == shown
+    nodes.run("group set audit --retries 3")
+    nodes.run("group reset audit --topic orders --to first --yes")
+    assert nodes.offsets("audit")
+    nodes.run("group remove-topic audit orders --yes")
+    assert not nodes.offsets("audit")
+
+    nodes.add_user("anna", "Topic:orders Pub")
+    nodes.run("acl deny anna Topic:wages Sub")
+    nodes.run("acl remove anna Topic:orders")
+    assert [line["resource"] for line in nodes.ask("acl list anna")] == ["Topic:wages"]
+    enabled = nodes.ask("user list")
+    nodes.run("user update anna --disable")
+    assert nodes.ask("user list") != enabled
+    nodes.run("user delete anna")
+    assert len(nodes.ask("user list")) == len(enabled) - 1
+
+
+def test_masters_controllers_and_a_drain(nodes):
+    successor = 3 - nodes.master_status("broker-a")["member"]
+    nodes.run("cluster promote broker-a", successor)
+    assert nodes.replicas("broker-a")[0] is nodes.brokers["broker-a"][successor]
+
+    first, (fourth, fifth, sixth) = list(nodes.controllers), (f"{LOOPBACK}:{free_port()}" for _ in range(3))
+    for number, address in enumerate((fourth, fifth, sixth), 4):
+        nodes.start_controller(address, number, controllerJoin=True)
+    for line, added in (f"add {fourth} {fifth}", [fourth, fifth]), (f"replace {fifth} {sixth}", [fourth, sixth]), (f"remove {fourth} {sixth}", []):
+        nodes.run(f"cluster controller {line}")
+        assert {one["controller"] for one in nodes.show() if "controller" in one} == {*first, *added}
+    nodes.controllers = {address: nodes.controllers[address] for address in first}
+
+    nodes.run("produce orders --count 1 --delay 1h")
+    nodes.add_broker("broker-b")
+    nodes.run("cluster drain broker-a --to broker-b --yes")
+    nodes.stop_broker("broker-a")
+    nodes.run("cluster forget broker-a")
+    assert [line["brokerName"] for line in nodes.ask("message scheduled orders")] == ["broker-b"]
+
+
+def without_numbers(value):
+    """Times, rates and positions change between two commands."""
+    if isinstance(value, dict):
+        return {key: without_numbers(one) for key, one in value.items()}
+    if isinstance(value, list):
+        return [without_numbers(one) for one in value]
+    return 0 if type(value) in (int, float) else value
+
+
+def test_a_password_sees_two_sites_as_a_certificate_does():
+    with Cluster() as cluster:
+        cluster.run("cluster init init --sites east,west --hosts", ",".join(EAST), "--standby-hosts", ",".join(WEST))
+        for role in "name-server", "broker-a":
+            for host in EAST + WEST:
+                machine = cluster.folder / "init" / host
+                text = (machine / f"{role}.json").read_text().replace("/etc/cafmq", str(machine)).replace("0.0.0.0", host)
+                settings = json.loads(text.replace("/var/lib/cafmq", str(machine / "data")))
+                settings.get("store", {}).update(SMALL_STORE, storePathRootDir=str(machine / "store"))
+                cluster.add(f"{host}-{role}", settings).start()
+        certificate, password = (cluster.environment | {"CAFMQ_CONFIG": str(cluster.folder / f"init/operator/security/{name}.json")}
+                                 for name in ("operator", "admin"))
+        cluster.environment = certificate
+        cluster.await_master(3)
+        wait_for(lambda: sum("learnerOf" in line and line["lagMs"] >= 0 for line in cluster.show()) == 3, "three learners")
+        wait_for(lambda: cluster.run("doctor", code=None).returncode == 0, "a healthy cluster")
+
+        for line in "cluster show", f"cluster show -n {EAST[0]}:9876", "doctor", "config get":
+            assert without_numbers(cluster.ask(line, env=password)) == without_numbers(cluster.ask(line)), line
+        for line in "cluster promote broker-a 2 --force", "site promote west --yes":
+            assert "an operator's certificate" in cluster.run(line, env=password, code=(1, 2)).stderr
