@@ -163,9 +163,11 @@ std::shared_ptr<sealing_job> message_store::make_job(const consumer_positions& c
   sealing_job::order order{consumers, jumps_, now, sealing_->review_cause, std::nullopt};
   if (decision.segments_to_remove > 0) {
     order.carry_until = log_position{contents_->log.first_of(decision.segments_to_remove)};
-    order.cause = decision.unexpired > 0     ? expiry_cause::disk_full
-                  : decision.short_lived > 0 ? expiry_cause::short_lived
-                                             : expiry_cause::age;
+    // A segment that is old by now may have had unexpired messages when the master deleted it.
+    const bool may_be_early = decision.short_lived > 0 || cleaning_.repeats;
+    order.cause = decision.unexpired > 0 ? expiry_cause::disk_full
+                  : may_be_early         ? expiry_cause::short_lived
+                                         : expiry_cause::age;
     sealing_->carried_until = std::max(sealing_->carried_until, begin());
   }
   order.may_drop_tombstones = !contents_->sealed.retained.has_stray_files()
