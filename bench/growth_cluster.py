@@ -28,7 +28,7 @@ from lib.processes import BenchError, run_to_end
 
 HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
 NAME_SERVER_PORT, PROXY_PORT, BROKER_PORT, CONSOLE_PORT = 9876, 8080, 10911, 9881
-WAIT_SECONDS = 300
+WAIT_SECONDS = 120
 TIMERS_PER_STEP = 10_000
 
 
@@ -58,8 +58,8 @@ class Cluster:
         return node.configure(settings).start()
 
     def command(self, *words: str) -> str:
-        return str(run_to_end([self._program, *words, "--config", f"{self._files}/operator/security/operator.json"],
-                              timeout_seconds=WAIT_SECONDS))
+        return "\n".join(run_to_end([self._program, *words, "--config", f"{self._files}/operator/security/operator.json"],
+                                    timeout_seconds=WAIT_SECONDS))
 
     def _show(self) -> list[Any]:
         with contextlib.suppress(BenchError):  # while nodes start
