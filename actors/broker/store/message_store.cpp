@@ -23,6 +23,15 @@ constexpr const char* abort_path = "abort";
 /// How often it is looked whether the disk fills up.
 constexpr std::int64_t bytes_between_looks = 1024 * 1024;
 
+/// A flush searches all queues for busy ones. With many queues it does so only as often as the log
+/// grows by a few bytes for each, so that the sync of one record stays cheap.
+bool is_queue_search_due(const queue_table& queues, log_position from, log_position to) {
+  constexpr std::int64_t few_queues = 256, bytes_per_queue = 16, stride_max = 4 << 20;
+  const auto count = static_cast<std::int64_t>(queues.additions());
+  const auto stride = std::min(count * bytes_per_queue, stride_max);
+  return count <= few_queues || from.value / stride != to.value / stride;
+}
+
 /// Such files can fail any other check, and must not be repaired.
 caf::error check_restore_finished(const store_directory& directory) {
   const auto text = directory.read_small(manifest_path);
@@ -270,7 +279,8 @@ bool message_store::probe() {
 flush_job message_store::start_flush(bool thorough) {
   assert(!repair_.is_broken());
   flush_job job;
-  job.contents = contents_;
+  if (thorough || is_queue_search_due(contents_->queues, synced_, visible_))
+    job.contents = contents_;
   job.log_end = visible_;
   job.log_files = contents_->log.flusher_files_between(synced_, visible_);
   job.checkpoint = checkpoint_;

@@ -49,6 +49,7 @@ derived_files take_written_files(store_contents& contents) {
 caf::expected<void> sync(const flush_job& job) {
   for (const auto& file : job.log_files)
     if (auto synced = file->sync(); !synced) return synced;
+  if (!job.contents) return caf::unit; // the job is for the log alone
   auto& [unwritten, derived] = *job.outcome;
   unwritten = write_out_derived(*job.contents, job.thorough);
   if (!job.thorough) return caf::unit;
