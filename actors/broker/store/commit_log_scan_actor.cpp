@@ -42,7 +42,7 @@ void commit_log_state::scan_next() {
   make_request(self, caf::actor_cast<scan_handle>(parts.cold_reader), caf::infinite,
                scan_store{[pass = scan, budget] { pass->step(budget); }})
     .then(
-      [this, rate, began = now()](store_scanned) {
+      [this, rate, budget, began = now()](store_scanned) {
         if (!parts.store) return; // it is closed
         const auto bytes = scan->commit();
         integrity.scanned_bytes += bytes;
@@ -53,7 +53,8 @@ void commit_log_state::scan_next() {
           post_file_task(scan->position_saver());
         }
         if (scan->is_over()) return scan.reset();
-        const std::chrono::microseconds share{bytes * 1'000'000 / rate};
+        // A step that ends early has spent its budget on many small reads.
+        const std::chrono::microseconds share{std::max(bytes, budget) * 1'000'000 / rate};
         self->delayed_send(self, std::max<caf::timespan>(began + share - now(), caf::timespan{0}),
                            continue_scan{});
       },
