@@ -33,8 +33,8 @@ TIMERS_PER_STEP = 10_000
 
 
 class Cluster:
-    def __init__(self, folder: pathlib.Path, program: str, cleanup: contextlib.ExitStack) -> None:
-        self._files, self._program, self._cleanup = folder / "cluster", program, cleanup
+    def __init__(self, folder: pathlib.Path, program: str, store: dict[str, Any], cleanup: contextlib.ExitStack) -> None:
+        self._files, self._program, self._store, self._cleanup = folder / "cluster", program, store, cleanup
         self._user = "shop", secrets.token_hex(16)
         self._sizes: dict[str, int] = collections.defaultdict(int)
         run_to_end([program, "cluster", "init", str(self._files), "--hosts", ",".join(HOSTS)], timeout_seconds=WAIT_SECONDS)
@@ -54,6 +54,7 @@ class Cluster:
         node = Node(name, home, program=self._program, seconds=WAIT_SECONDS)
         settings = json.loads(node.file.read_text().replace("/var/lib/cafmq", f"{home}/data").replace("/etc/cafmq", str(home)))
         settings.setdefault("node", {}).update(ioThreads=4, busyPollMicros=0)
+        settings.get("store", {}).update(self._store)
         self._cleanup.callback(node.kill)
         return node.configure(settings).start()
 
@@ -129,7 +130,7 @@ def positive(text: str) -> int:
 def running_cluster(options: argparse.Namespace) -> Iterator[Cluster]:
     with private_network(), contextlib.ExitStack() as cleanup:
         folder = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-bench-growth-", dir=options.work))
-        yield Cluster(pathlib.Path(folder).resolve(), str(pathlib.Path(options.program).resolve()), cleanup)
+        yield Cluster(pathlib.Path(folder).resolve(), str(pathlib.Path(options.program).resolve()), options.store, cleanup)
 
 
 def run_benchmark(parser: argparse.ArgumentParser, meets_targets: Callable[[Cluster, argparse.Namespace], bool]) -> int:
