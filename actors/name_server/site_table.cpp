@@ -35,11 +35,15 @@ bool site_table::has_replica_of(const broker_name& broker) const {
 /// Only a learner that reaches the active site can tell that a name was removed there.
 void site_table::note_absent_names(const report_site* before, const report_site& report,
                                    time_point now) {
+  std::erase_if(forgotten_, [&](const auto& one) {
+    return now - one.second >= std::chrono::milliseconds{site_silence_ms};
+  });
   if (before != nullptr && !report.active_name_server.empty())
     for (const auto& one : before->others)
       if (is_name_placeholder(one)) absent_.erase(one.broker);
   for (const auto& one : report.others)
-    if (is_name_placeholder(one) && !has_replica_of(one.broker) && absent_.size() < entries_max)
+    if (is_name_placeholder(one) && !has_replica_of(one.broker) && !forgotten_.contains(one.broker)
+        && absent_.size() < entries_max)
       absent_[one.broker] = now;
   absent_.erase(report.own.broker);
 }
@@ -74,6 +78,7 @@ void site_table::expire(time_point now) {
 }
 
 bool site_table::forget(const broker_name& broker, std::int64_t member, time_point now) {
+  if (absent_.contains(broker) || has_replica_of(broker)) forgotten_[broker] = now;
   if (absent_.erase(broker) > 0) return true;
   const auto known = entries_.find({broker, member});
   if (known == entries_.end()

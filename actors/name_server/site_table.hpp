@@ -77,6 +77,8 @@ private:
   std::map<std::tuple<broker_name, std::int64_t>, entry> entries_;
   // Broker names without an entry, and when they were last mentioned.
   std::map<broker_name, time_point> absent_;
+  // Learners go on mentioning a forgotten name until they have a newer listing.
+  std::map<broker_name, time_point> forgotten_;
   std::int64_t generation_ = 0;           // the newest that a replica of this site has reported
   std::optional<time_point> promoted_at_; // when the first learner became active in it
 };

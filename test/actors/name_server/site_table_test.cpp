@@ -99,6 +99,12 @@ TEST_CASE("site_table: a standby remembers a broker name that it does not copy")
   SUBCASE("until the active site forgets it") {
     west.hear({learner("west", 1), {}, "east:1"}, start);
   }
+  SUBCASE("only a current listing brings a forgotten name back") {
+    CHECK(west.forget(uncopied.broker, 0, start));
+    west.hear({learner("west", 1), names, "east:1"}, start + 5s);
+    CHECK(west.forget(uncopied.broker, 0, start + 5s));
+    west.hear({learner("west", 1), names, "east:1"}, start + 6s);
+  }
   SUBCASE("until it expires") { west.expire(start + 2h); }
   CHECK(west.listing({}, start + 2h).others.empty());
 }
