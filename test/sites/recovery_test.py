@@ -240,6 +240,7 @@ def test_planned_move_finds_a_broker_name_that_the_standby_does_not_know(sites):
     assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
     sites.nodes["east-b"].stop()
     assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
+    assert "unknown-request-ignored" not in sites.nodes["east-b"].log()
     time.sleep(3)  # until then, its last report counts as that of a running replica
     sites.cafmq("cluster forget broker-b")
     sites.cafmq("site promote west -n", sites.servers["west"])

@@ -233,7 +233,8 @@ caf::behavior cluster_sync_actor(pointer self, const cluster_sync_parts& parts) 
     self->state.links.forget(down.source);
   });
   self->send(self, next_round{});
-  return {[=](next_round) { begin_round(self); }};
+  // CAF's delayed_anon_send names its sender, so the mark of started groups gets a response.
+  return {[=](next_round) { begin_round(self); }, [](const topic_changed&) {}};
 }
 
 } // namespace
