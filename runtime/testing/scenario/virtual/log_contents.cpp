@@ -16,15 +16,16 @@ namespace cafmq::scenario {
 namespace {
 
 bool was_moved(const record_view& record) {
-  return record.topic == timer_topic
+  return (record.topic == timer_topic || record.topic.starts_with(dead_letter_topic_prefix))
          && !find_property(record.properties, moved_from_property).empty();
 }
 
 /// The group that a retry or a dead letter is for; empty for other records.
 std::string group_of(const record_view& record) {
-  const auto topic = record.topic == schedule_topic || was_moved(record)
-                       ? own_topic_of(record.properties)
-                       : std::string{record.topic};
+  const auto topic =
+    record.topic == schedule_topic || (record.topic == timer_topic && was_moved(record))
+      ? own_topic_of(record.properties)
+      : std::string{record.topic};
   for (const std::string_view prefix : {retry_topic_prefix, dead_letter_topic_prefix})
     if (topic.starts_with(prefix)) return std::string{topic.substr(prefix.size())};
   return {};

@@ -235,7 +235,7 @@ void record_watch::note_destroyed(const log_contents& before, const log_contents
     auto entry = before.records.at(key);
     entry.cause = cause;
     entry.is_in_gap = std::get<0>(key) < after.last_position;
-    // A timer that a drain has brought follows from no earlier record of this log.
+    // What a drain has brought follows from no earlier record of this log.
     entry.is_last =
       (entry.is_last && cause == allowance::lost_disk)
       || (!left.contains({entry.message, {}}) && !left.contains({entry.message, entry.who}));
