@@ -41,7 +41,8 @@ def test_settings_lanes_and_users(nodes):
 
     nodes.run("group set billing --retries 3")
     nodes.run("group reset billing --topic orders --to first --yes")
-    for verb, options, shown in ("create", "--percent 10", ("open", 10)), ("set", "--percent 20", ("open", 20)), ("close", "", ("closed", 20)):
+    changes = ("create", "--percent 10", ("open", 10)), ("set", "--percent 20", ("open", 20)), ("close", "", ("closed", 20))
+    for verb, options, shown in changes:
         lane, = nodes.ask(f"group lane {verb} billing canary {options}")
         assert (lane["state"], lane["percent"]) == shown
     nodes.run("group set audit --retries 3")
@@ -69,7 +70,8 @@ def test_masters_controllers_and_a_drain(nodes):
     first, (fourth, fifth, sixth) = list(nodes.controllers), (f"{LOOPBACK}:{free_port()}" for _ in range(3))
     for number, address in enumerate((fourth, fifth, sixth), 4):
         nodes.start_controller(address, number, controllerJoin=True)
-    for line, added in (f"add {fourth} {fifth}", [fourth, fifth]), (f"replace {fifth} {sixth}", [fourth, sixth]), (f"remove {fourth} {sixth}", []):
+    changes = {f"add {fourth} {fifth}": [fourth, fifth], f"replace {fifth} {sixth}": [fourth, sixth], f"remove {fourth} {sixth}": []}
+    for line, added in changes.items():
         nodes.run(f"cluster controller {line}")
         assert {one["controller"] for one in nodes.show() if "controller" in one} == {*first, *added}
     nodes.controllers = {address: nodes.controllers[address] for address in first}

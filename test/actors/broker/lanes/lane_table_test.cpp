@@ -2,6 +2,8 @@
 
 #include "actors/broker/lanes/lane_table.hpp"
 
+#include "messages/group_flow.hpp"
+
 namespace cafmq::lane_table_test {
 
 TEST_CASE("lane_table: after any three changes it has the families of all groups") {
