@@ -93,6 +93,24 @@ TEST_CASE("O3: a master that is elected on exhausted disks grants locks") {
   CHECK(s.locks(s.elected(), "first"));
 }
 
+TEST_CASE("O3: a master that cannot store a lock hands over to its only slave with space") {
+  replicas s{3};
+  for (const auto& one : s.names)
+    s.disk(one).now.used_percent = 100;
+  s.system.advance(45s);
+  s.kill(s.elected());
+  s.system.advance(10s);
+  const auto full = s.elected();
+  CHECK_FALSE(s.locks(full, "first"));
+  for (const auto& one : s.names)
+    if (one != full) s.disk(one).now.used_percent = 0;
+  s.system.advance(10s);
+  REQUIRE(s.elected() != full);
+  CHECK_FALSE(s.locks(s.elected(), "first")); // the former master could still be elected
+  s.system.advance(30s);
+  CHECK(s.locks(s.elected(), "first"));
+}
+
 TEST_CASE("O3: a new lock that waits for the slaves does not make a renewal late") {
   replicas s{3};
   const auto master = s.elected();

@@ -17,6 +17,7 @@ struct log_health {
   /// Delayed or transactional messages are stored in their queues, but hidden until replicated.
   bool hides_deliveries = false;
   bool withholds_grants = false; ///< a lock or a start position waits for replicas
+  bool refuses_grants = false;   ///< one waits for this disk
 };
 
 /// Answered when `set` has every record that was acknowledged before it was required. Response:

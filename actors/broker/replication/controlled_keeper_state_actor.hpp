@@ -61,6 +61,7 @@ struct controlled_keeper_state {
   disk_watch disk;
   std::optional<time_point> hiding_since;      ///< as in `log_health::hides_deliveries`
   std::optional<time_point> withholding_since; ///< as in `log_health::withholds_grants`
+  std::optional<time_point> refusing_since;    ///< as in `log_health::refuses_grants`
   std::string log_id;
   bool reads_log_id = false;
   std::vector<known_replica> replicas; ///< as the controllers have told last

@@ -79,6 +79,7 @@ void take_health(pointer self, const log_health& health) {
   };
   track(state.hiding_since, health.hides_deliveries);
   track(state.withholding_since, health.withholds_grants);
+  track(state.refusing_since, health.refuses_grants && state.duty == broker_duty::leading);
 }
 
 void probe_peers(pointer self, bool is_wanted) {

@@ -42,7 +42,7 @@ std::optional<std::string> commit_log_state::replica_shortage() const {
 log_health commit_log_state::health() {
   return {store().extent(), store().refusal().has_value(),
           has_led && deliveries_end > store().view()->confirmed_end(),
-          has_led && may_store() && grants_end > copies.copied()};
+          has_led && may_store() && grants_end > copies.copied(), lacks_grants};
 }
 
 /// Answers a send that is stored, once it has the copies that it needs.
@@ -135,6 +135,7 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
     if (consumers.is_known()) store().find_starts(consumers, retention_time());
     is_copy = false;
     has_led = true;
+    lacks_grants = false;
     static_cast<void>(staged.discard(store())); // or at the next change of role
     repeats.take_over(now(), store().has_deferred_messages());
     copies.set_rule(order.rule);

@@ -20,6 +20,7 @@ caf::result<metadata_saved> commit_log_state::append_records(const append_metada
   const auto time = record_time();
   // Without elections that rely on the log, the metadata files keep the grants.
   const bool is_urgent = records.has_grants && copies.rule() == copy_rule::all_copies;
+  lacks_grants |= is_urgent;
   const auto add = [&](const send_batch& batch) {
     return is_urgent ? store().append_to_full_disk(batch, time) : store().append(batch, time);
   };
@@ -31,8 +32,10 @@ caf::result<metadata_saved> commit_log_state::append_records(const append_metada
     }
   sync_asked |= config.flush_disk == flush_disk_type::sync_flush;
   close_burst();
-  if (metadata_end() == records.first + std::ssize(records.bodies)) return metadata_saved{};
-  return make_error(errc::service_not_available, store().refusal().value_or("the write failed"));
+  if (metadata_end() != records.first + std::ssize(records.bodies))
+    return make_error(errc::service_not_available, store().refusal().value_or("the write failed"));
+  lacks_grants = false;
+  return metadata_saved{};
 }
 
 caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& request) {

@@ -93,6 +93,7 @@ struct commit_log_state {
   bool expiry_due = false;           // a reminder is under way
   log_position deliveries_end;       // behind the last message that had waited in this broker
   log_position grants_end;           // behind the last lock or start position
+  bool lacks_grants = false;         // the disk has refused the last ones
   repeat_window repeats;
   log_source_handle source;                       // lets slaves copy; null: there are none
   std::vector<std::function<void()>> log_changes; // they wait for all background work
