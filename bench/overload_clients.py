@@ -123,7 +123,7 @@ async def _flood(target: Target, connections: int, seconds: float, rate: float) 
     while (elapsed := time.monotonic() - begin) < seconds:
         if (due := int(rate * elapsed - counts["offered"]) // connections) >= BURST:
             for sender in senders:
-                sender.offer(due)
+                sender.offer(min(due, 4 * BURST))  # a long write would delay the reading of responses
         await asyncio.sleep(0.005)
     result = {key: counts[key] / elapsed for key in ("offered", "stored", "timely")} | {"disconnected": counts["disconnected"]}
     for sender in senders:
@@ -165,7 +165,8 @@ def reconnect(target: Target, count: int) -> dict[str, float]:
             connection = cleanup.enter_context(socket.create_connection((HOST, target.port), LIMIT_SECONDS))
             connection.sendall(client.outgoing.read())
             waiting.register(connection, selectors.EVENT_READ, (connection, client))
-        while waiting.get_map() and time.monotonic() < begin + LIMIT_SECONDS:
+        connected = time.monotonic()
+        while waiting.get_map() and time.monotonic() < connected + LIMIT_SECONDS:
             for key, _ in waiting.select(1):
                 connection, client = key.data
                 results = [False]
@@ -176,4 +177,4 @@ def reconnect(target: Target, count: int) -> dict[str, float]:
                 if results:
                     served += sum(results)
                     waiting.unregister(connection)
-        return {"served": served, "seconds": time.monotonic() - begin}
+        return {"served": served, "connecting": connected - begin, "seconds": time.monotonic() - begin}
