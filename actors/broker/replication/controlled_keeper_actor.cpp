@@ -294,23 +294,6 @@ void begin_hand_over(pointer self, const hand_over& order) {
   });
 }
 
-/// The controllers replace a full master only by one that can acknowledge sends. If they have not,
-/// a slave with a sound disk can at least admit the consumers that wait here.
-void hand_over_for_grants(pointer self) {
-  auto& state = self->state;
-  if (!state.refusing_since || self->clock().now() < *state.refusing_since + 2 * state.lease)
-    return;
-  // A replica that obeys no fences is of a release that reports no faults.
-  const auto successor = std::ranges::find_if(state.replicas, [&](const known_replica& one) {
-    return one.id != state.config.broker_id && one.is_running && one.obeys_fences
-           && one.fault == replica_fault::none
-           && std::ranges::count(state.members.available(), one.id) > 0;
-  });
-  if (successor == state.replicas.end()) return;
-  state.refusing_since.reset(); // a failed attempt is repeated after the same time
-  begin_hand_over(self, {state.now.epoch, successor->id});
-}
-
 /// Progress goes into the log, and sends that are under way get their responses. Whatever is
 /// unconfirmed after that is part of the handover, too.
 caf::result<stood_down> stand_down_now(pointer self) {

@@ -141,6 +141,9 @@ std::string controller_problem(pointer self);
 /// Pre: `log` is known.
 replica_condition condition_of(pointer self);
 void take_health(pointer self, const log_health& health);
+/// The controllers replace a full master only by one that can acknowledge sends. If they have not,
+/// a slave with a sound disk can at least admit the consumers that wait here.
+void hand_over_for_grants(pointer self);
 void probe_peers(pointer self, bool is_wanted);
 void read_log_id(pointer self);
 /// D30: stops following the master of the fence's epoch for good, and reports the log as it is

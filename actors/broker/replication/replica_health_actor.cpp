@@ -82,6 +82,21 @@ void take_health(pointer self, const log_health& health) {
   track(state.refusing_since, health.refuses_grants && state.duty == broker_duty::leading);
 }
 
+void hand_over_for_grants(pointer self) {
+  auto& state = self->state;
+  if (!state.refusing_since || self->clock().now() < *state.refusing_since + 2 * state.lease)
+    return;
+  // A replica that obeys no fences is of a release that reports no faults.
+  const auto successor = std::ranges::find_if(state.replicas, [&](const known_replica& one) {
+    return one.id != state.config.broker_id && one.is_running && one.obeys_fences
+           && one.fault == replica_fault::none
+           && std::ranges::count(state.members.available(), one.id) > 0;
+  });
+  if (successor == state.replicas.end()) return;
+  state.refusing_since.reset(); // a failed attempt is repeated after the same time
+  self->send(self, hand_over{state.now.epoch, successor->id});
+}
+
 void probe_peers(pointer self, bool is_wanted) {
   auto& state = self->state;
   if (!is_wanted) {
