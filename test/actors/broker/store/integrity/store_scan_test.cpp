@@ -70,7 +70,12 @@ struct scanned_store : retention_stage {
     for (const auto* topic : {"orders", "other"})
       for (int i = 0; i < count; ++i) {
         const auto found = store->view()->query({{topic}, std::to_string(i)});
-        REQUIRE((found ? found->count == 1 : code_of(found.error()) == errc::store_corrupt));
+        bool has_it = false; // a corrupt hash can add another message, as a collision does
+        if (found)
+          for_each_record(found->records.span(), [&](const record_view& one) {
+            has_it |= one.topic == topic && one.offset.value == i;
+          });
+        REQUIRE((found ? has_it : code_of(found.error()) == errc::store_corrupt));
         unknown += found ? 0 : 1;
       }
     return unknown;
