@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/integrity/store_scan.hpp"
 #include "actors/broker/store/latest_values.hpp"
 #include "actors/broker/store/log_home.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -287,6 +288,8 @@ void commit_log_state::report() {
 /// sync may fail.
 void commit_log_state::stop(caf::error reason) {
   if (ending) return;
+  if (scan && scan->has_saved_position() && !store().refusal())
+    post_file_task(scan->position_saver());
   ending = std::move(reason);
   close_burst();
   if (sealer) self->send_exit(sealer, caf::exit_reason::user_shutdown);

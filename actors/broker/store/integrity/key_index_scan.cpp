@@ -8,7 +8,8 @@
 
 namespace cafmq {
 
-key_index_scan::key_index_scan(key_index& index, log_position from) : index_(index), from_(from) {
+key_index_scan::key_index_scan(key_index& index, scan_position from)
+    : index_(index), from_(from.log), compared_slots_(from.slots) {
   const std::lock_guard lock{index_.mutex_};
   truncations_ = index_.truncations_;
 }
@@ -27,11 +28,11 @@ bool key_index_scan::open_next_file() {
                                      && later->index->begin_position_ < from_.value;
        ++later)
     next = later;
+  if (!name_.empty()) compared_slots_ = 0;
   name_ = next->name;
   file_ = next->index->file();
   next_ = 1;
-  compared_slots_ = 0;
-  verified_blocks_ = 0;
+  verified_blocks_ = index_format::slot_blocks(index_.config_);
   changed_blocks_.try_emplace(name_);
   slots_.clear();
   return true;
@@ -53,29 +54,28 @@ void key_index_scan::renew_checksums() {
   }
 }
 
-bool key_index_scan::verify_blocks(std::int32_t last_entry, std::int64_t& budget) {
-  for (; verified_blocks_ <= index_format::block_of_entry(index_.config_, last_entry);
-       ++verified_blocks_) {
-    if (budget <= 0) return false;
-    std::unique_lock lock{index_.mutex_};
-    if (current_file() == nullptr) break;
-    const auto file = std::ranges::find(index_.files_, name_, &key_index::named_file::name)->index;
-    const auto range = file->range_of(verified_blocks_);
-    if (range.bytes == 0) continue;
-    lock.unlock();
-    const auto crc = file->read_crc(range);
-    // Entries are charged when they are compared, which follows at once.
-    if (verified_blocks_ < index_format::slot_blocks(index_.config_)) budget -= range.bytes;
-    if (!crc || *crc == range.crc) continue;
-    lock.lock();
-    if (range.crc != index_checksums::unknown || range != file->range_of(verified_blocks_)) {
-      changed_blocks_[name_].insert(verified_blocks_);
-    } else if (current_file() != nullptr) {
-      file->checksums_.set(verified_blocks_, *crc);
-      file->has_unsaved_checksums = true;
-    }
+void key_index_scan::verify_blocks(std::int32_t last_entry) {
+  while (verified_blocks_ <= index_format::block_of_entry(index_.config_, last_entry))
+    verify_block(verified_blocks_++);
+}
+
+/// Its bytes are charged when they are compared, which follows at once.
+void key_index_scan::verify_block(std::size_t block) {
+  std::unique_lock lock{index_.mutex_};
+  if (current_file() == nullptr) return;
+  const auto file = std::ranges::find(index_.files_, name_, &key_index::named_file::name)->index;
+  const auto range = file->range_of(block);
+  if (range.bytes == 0) return;
+  lock.unlock();
+  const auto crc = file->read_crc(range);
+  if (!crc || *crc == range.crc) return;
+  lock.lock();
+  if (range.crc != index_checksums::unknown || range != file->range_of(block)) {
+    changed_blocks_[name_].insert(block);
+  } else if (current_file() != nullptr) {
+    file->checksums_.set(block, *crc);
+    file->has_unsaved_checksums = true;
   }
-  return true;
 }
 
 bool key_index_scan::read_ahead(std::int64_t& budget) {
@@ -103,7 +103,7 @@ bool key_index_scan::read_ahead(std::int64_t& budget) {
       if (!open_next_file()) break;
       continue;
     }
-    if (!verify_blocks(first + count - 1, budget)) return false;
+    verify_blocks(first + count - 1);
     std::vector<std::uint8_t> bytes(static_cast<std::size_t>(count * entry_bytes));
     has_ended_ |= !file_->read(entry_at(index_.config_, first), bytes);
     budget -= std::ssize(bytes);
@@ -214,6 +214,7 @@ bool key_index_scan::compare_slots(std::int64_t& budget) {
   while (compared_slots_ < std::ssize(slots_)) {
     if (budget <= 0) return false;
     const auto first = compared_slots_;
+    verify_block(block_of_slot(first));
     const auto count =
       static_cast<std::size_t>(std::min(slots_per_page, index_.config_.slots - first));
     compared_slots_ += static_cast<std::int32_t>(count);

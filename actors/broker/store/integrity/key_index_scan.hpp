@@ -12,6 +12,12 @@
 
 namespace cafmq {
 
+/// How far a pass has come.
+struct scan_position {
+  log_position log{};
+  std::int32_t slots = 0; ///< compared ones of the index file that has the records before `log`
+};
+
 /// Follows a scan of the log through the key index, whose entries are in the same order. It
 /// recomputes the hash chains and rewrites the links that differ, and adds the keys that the files
 /// lack. Then it renews the checksums of what was corrupt. For any one thread. It ends early if the
@@ -22,12 +28,13 @@ namespace cafmq {
 class key_index_scan {
 public:
   /// It skips the files whose records all lie before `from`.
-  explicit key_index_scan(key_index& index, log_position from = {});
+  explicit key_index_scan(key_index& index, scan_position from = {});
 
   /// `keys`: of the next record, which begins at `position`.
   bool compare(log_position position, std::span<const index_key> keys, std::int64_t& budget);
   /// After the last record.
   bool finish(std::int64_t& budget);
+  std::int32_t compared_slots() const { return compared_slots_; }
   /// How many entries it has repaired since the last call.
   std::int64_t take_repairs() { return std::exchange(repairs_, 0); }
 
@@ -44,11 +51,12 @@ private:
   index_file* current_file();
   bool is_misplaced() const;
   entry take_entry();
+  void verify_block(std::size_t block);
   bool compare_slots(std::int64_t& budget);
   void repair_slot(std::int32_t slot, std::int32_t stored);
   void write_field(std::int32_t number, std::int64_t field, std::int32_t value);
   /// Notes the corrupt blocks of the current file, and computes the checksums that it lacks.
-  bool verify_blocks(std::int32_t last_entry, std::int64_t& budget);
+  void verify_blocks(std::int32_t last_entry);
   void renew_checksums();
   void count_repair(bool has_succeeded);
   void add_missing(const index_key& key);

@@ -1,8 +1,8 @@
 #include "actors/broker/store/integrity/store_scan.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <new>
+#include <sstream>
 #include <utility>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
@@ -25,15 +25,16 @@ constexpr std::int32_t unit_reads_per_step_max = 256;
 /// The file is only a hint: the log may have been truncated or replaced since it was written. So
 /// the result is the start of the segment, unless a record is proven to begin at the saved
 /// position.
-log_position saved_scan_position(const store_contents& contents) {
+scan_position saved_scan_position(const store_contents& contents) {
   const auto stored = contents.directory.read_small(scan_position_path);
-  const auto text = stored ? stored->value_or("") : "";
-  log_position saved;
-  std::from_chars(text.data(), text.data() + text.size(), saved.value);
-  if (saved <= contents.log.begin() || saved.value > contents.log_end) return {};
-  if (const auto found = read_record(contents, saved); found && found->record.position == saved)
+  scan_position saved;
+  std::istringstream{stored ? stored->value_or("") : ""} >> saved.log.value >> saved.slots;
+  const auto at = saved.log;
+  if (at <= contents.log.begin() || at.value > contents.log_end || saved.slots < 0) return {};
+  if (at.value == contents.log_end) return saved;
+  if (const auto found = read_record(contents, at); found && found->record.position == at)
     if (const auto indexed = is_indexed(contents, found->record); indexed && *indexed) return saved;
-  return {saved.value - saved.value % contents.log.segment_bytes()};
+  return {.log = {at.value - at.value % contents.log.segment_bytes()}};
 }
 
 /// Otherwise the resident memory of an idle broker would grow to the size of its log.
@@ -50,21 +51,22 @@ void release(const segmented_log& log, log_position from, log_position to) {
 
 store_scan::store_scan(std::shared_ptr<store_contents> contents, bool resumes)
     : contents_(std::move(contents)),
-      resumed_at_(resumes ? saved_scan_position(*contents_) : log_position{}),
+      committed_(resumes ? saved_scan_position(*contents_) : scan_position{}),
+      resumed_at_(committed_.log),
       has_saved_position_(resumed_at_.value > 0), end_{contents_->log_end.load()},
-      keys_(contents_->index, resumed_at_) {
+      keys_(contents_->index, committed_) {
   contents_->integrity->truncated_to = INT64_MAX;
 }
 
 /// A failed write only makes the next start repeat more.
 std::function<void()> store_scan::position_saver() {
-  has_saved_position_ = !is_over();
-  if (is_over())
+  has_saved_position_ = !was_over_;
+  if (was_over_)
     return
       [contents = contents_] { static_cast<void>(contents->directory.remove(scan_position_path)); };
-  return [contents = contents_, position = phase_ == phase::retained ? resumed_at_ : next_] {
-    static_cast<void>(
-      contents->directory.write_small(scan_position_path, std::to_string(position.value)));
+  return [contents = contents_,
+          text = std::to_string(committed_.log.value) + " " + std::to_string(committed_.slots)] {
+    static_cast<void>(contents->directory.write_small(scan_position_path, text));
   };
 }
 
@@ -102,6 +104,9 @@ void store_scan::scan_retained_file() {
 void store_scan::scan_log() {
   const auto deletions = contents_->deletions.shared();
   const bool has_keys = contents_->opened_with.message_index_enable;
+  // The slots follow from the entries before the resumed position, even if no record is left.
+  if (has_keys && next_ == resumed_at_ && next_.value > 0 && !keys_.compare(next_, {}, budget_))
+    return;
   std::vector<index_key> keys;
   const auto visit = [&](std::span<const std::uint8_t> bytes, const record_view& record) {
     if (budget_ <= 0 || unit_reads_ == unit_reads_per_step_max) return false;
@@ -148,8 +153,11 @@ std::int64_t store_scan::commit() {
   const auto gaps = std::exchange(gaps_, {});
   if (truncated < (phase_ == phase::retained ? resumed_at_ : next_)) {
     phase_ = phase::abandoned;
+    was_over_ = true;
     return bytes_read_;
   }
+  was_over_ = is_over();
+  if (phase_ != phase::retained) committed_ = {next_, keys_.compared_slots()};
   end_ = std::min(end_, truncated);
   for (const auto& gap : gaps)
     if (gap.begin >= contents_->log.begin() && !is_sound_at(*contents_, gap.begin))

@@ -26,7 +26,9 @@ public:
   /// Notes the corruption that the last step has found, unless the log was truncated or repaired
   /// meanwhile. Returns the bytes that the step has read.
   std::int64_t commit();
-  /// A task for any thread, which saves the position, or deletes it if the pass is over.
+  /// A task for any thread, which saves the last committed position, or deletes it if the pass is
+  /// over.
+  /// This function and the next may also be called during a step.
   std::function<void()> position_saver();
   /// Whether the store may have a saved position.
   bool has_saved_position() const { return has_saved_position_; }
@@ -49,8 +51,10 @@ private:
 
   std::shared_ptr<store_contents> contents_;
   phase phase_ = phase::retained;
+  scan_position committed_;
   log_position resumed_at_; ///< 0: the pass covers the whole log
   bool has_saved_position_ = false;
+  bool was_over_ = false; ///< at the last commit
   log_position next_;
   log_position end_;
   std::int64_t budget_ = 0;

@@ -377,4 +377,20 @@ TEST_CASE_FIXTURE(scanned_store, "store_scan: no saved position makes it report 
   }
 }
 
+TEST_CASE_FIXTURE(scanned_store,
+                  "store_scan: a restart after the last record repeats only the key index") {
+  open();
+  const auto bytes_from = [&](const std::string& position) {
+    REQUIRE(store->contents()->directory.write_small("scanPosition", position));
+    const auto pass = store->begin_scan(true);
+    pass->step(INT32_MAX);
+    CHECK(pass->is_complete());
+    return pass->commit();
+  };
+  const auto end = std::to_string(store->end().value);
+  CHECK(bytes_from(end + " 0") < bytes_from(std::to_string(receipts.back().first_position.value)));
+  CHECK(bytes_from(end + " 1024") < bytes_from(end + " 0"));
+  CHECK(repairs() == 0);
+}
+
 } // namespace store_scan_test
