@@ -15,7 +15,8 @@ TEST_CASE("group: a dead broker hides no lag, and a deleted group is gone everyw
   nodes.start_broker("broker-b");
   nodes.ask({"topic", "create", "orders", "--queues", "1"});
   nodes.ask({"produce", "orders", "--count", "4"});
-  nodes.ask({"consume", "orders", "--group", "billing", "--from", "first", "--count", "4"});
+  // Always a native consumer, because a remoting one would add the queues of its retry topic.
+  REQUIRE(nodes.consumer("orders", "billing", {"--count", "4"}).wait(60s) == 0);
   CHECK(nodes.ask({"group", "list"}).at(0).at("lag") == 0);
   CHECK(nodes.ask({"group", "show", "billing"}).at(0).at("queues").size() == 2);
 

@@ -127,7 +127,7 @@ TEST_CASE_FIXTURE(expiring_broker, "tier: a popped message is redelivered during
 
 TEST_CASE_FIXTURE(expiring_broker, "key: the newest value outlives the retention and a drain") {
   settings.insert(settings.end(),
-                  {"aclEnable=true", "initAuthenticationUser=admin:first", "drainGracePeriod=0"});
+                  {"aclEnable=true", "initAuthenticationUser=tester:secret", "drainGracePeriod=0"});
   start_broker("broker-a", settings);
   ask({"topic", "create", "orders"});
   for (const std::string outcome : {"created", "unchanged"})
