@@ -1,6 +1,7 @@
 #include "actors/gateway/attribute_check.hpp"
 
 #include "actors/rules/lite_rules.hpp"
+#include "config/cluster_changes.hpp"
 #include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
@@ -59,8 +60,11 @@ void drop_broker_attributes(update_topic& request) {
     return name.starts_with(own_attribute_prefix) && name != whole_cluster_attribute
            && name != inferred_scope_attribute;
   };
+  // CafMQ's commands record a change for the brokers that miss it, which then apply each entry.
+  auto recorded = changes_in(request.config);
+  std::erase_if(recorded, is_reserved);
   std::erase_if(request.config.attributes, is_reserved);
-  if (!request.changes) return;
+  if (!request.changes) return record_changes(request.config, recorded);
   std::erase_if(*request.changes, is_reserved);
   std::erase_if(*request.changes, asks_for_batch_queues);
 }

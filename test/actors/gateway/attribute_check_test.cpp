@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/attribute_check.hpp"
+#include "config/cluster_changes.hpp"
 #include "messages/errors.hpp"
 
 namespace attribute_check_test {
@@ -41,6 +42,15 @@ TEST_CASE("L17 attribute_check: a client sets no attribute that the broker reser
   CHECK(*request.changes == attribute_changes{{"cafmq.wholeCluster", "x"}, {"message.type", "x"}});
   CHECK(request.config.attributes.size() == 2);
   CHECK(request.config.attributes.contains("message.type"));
+}
+
+TEST_CASE("L17 attribute_check: the record of a change stays, without reserved attributes") {
+  const cluster_changes allowed{{topic_field::write_queues, {7, "6"}}};
+  update_topic request;
+  record_changes(request.config, allowed);
+  record_changes(request.config, {{"cafmq.layout", {7, "x"}}, {"cafmq.clusterChanges", {7, "{}"}}});
+  gateway::drop_broker_attributes(request);
+  CHECK(changes_in(request.config) == allowed);
 }
 
 } // namespace attribute_check_test
