@@ -290,11 +290,10 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
 void stop(pointer self, caf::error why) {
   save(self);
   save_pops(self, true);
-  abandon_waiters(self);
   refuse_pops(self, self->state.pops.lite.topic,
               make_error(errc::service_not_available,
                          "group " + self->state.parts.group.value + " has stopped on this broker"));
-  end_waiting_pops(self);
+  abandon_waiters(self);
   end_round(self);
   self->state.parts = {}; // the host holds this actor
   self->state.grants.clear();

@@ -128,6 +128,10 @@ void abandon_waiters(pointer self) {
   for (auto* waiters : {&self->state.waiters.for_reset, &self->state.waiters.for_log})
     for (const auto& [number, done] : std::exchange(*waiters, {}))
       done(why);
+  // After this error, unlike an empty response, a proxy continues a long poll at the next master.
+  for (auto& [topic, waiting] : std::exchange(self->state.pops.waiting, {}))
+    for (auto& one : waiting)
+      one.wanted.is_handover ? one.respond() : one.refuse(why);
 }
 
 } // namespace cafmq::consumers

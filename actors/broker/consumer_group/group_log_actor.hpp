@@ -35,7 +35,7 @@ auto respond_when_granted(pointer self, Make make) {
   return promise;
 }
 
-/// The actor ends, so all requests that wait for a reset or for the log fail.
+/// The actor ends, so all requests that wait for a reset, the log or messages fail.
 void abandon_waiters(pointer self);
 
 } // namespace cafmq::consumers

@@ -26,17 +26,16 @@ struct fixture : test::group_stage {
   }
 };
 
-TEST_CASE_FIXTURE(fixture, "group: a waiting pop gets an empty response when the group stops") {
+TEST_CASE_FIXTURE(fixture, "group: a waiting pop is told to try again when the group stops") {
   join_both(); // they keep their queues, so the pop waits
   pop_messages wanted{{"g"}, {"c"}, {"orders"}};
   wanted.suspend = 20s;
   wanted.queues = 4;
-  auto consumer = system.spawn_probe();
-  system.send_from(consumer, group, wanted);
-  REQUIRE_FALSE(consumer.last<popped_messages>());
+  auto pop = system.request<popped_messages>(group, wanted);
+  REQUIRE_FALSE(pop.done());
   system.kill(group, caf::exit_reason::user_shutdown);
-  REQUIRE(consumer.last<popped_messages>());
-  CHECK(consumer.last<popped_messages>()->count == 0);
+  REQUIRE(pop.done());
+  CHECK(code_of(pop.get().error()) == errc::outcome_unknown);
 }
 
 TEST_CASE_FIXTURE(fixture, "M6 group: after a change of leaders each member has its queues") {
