@@ -33,7 +33,7 @@ def symptoms():
 
 def test_each_state_and_symptom_is_accounted_for():
     states = re.findall(r'\{"(\w+)", "Cafmq', (ROOT / "runtime/admin/reports/health_state.hpp").read_text())
-    tests = [*globals().values(), *vars(remedies_elsewhere_test).values()]
+    tests = [one for name, one in (globals() | vars(remedies_elsewhere_test)).items() if name.startswith("test_")]
     tested = {name for test in tests for mark in getattr(test, "pytestmark", []) if mark.name == "cures" for name in mark.args}
     left = {*states, *symptoms()}
     for name in tested:
@@ -453,7 +453,7 @@ def test_remoting_clients_after_a_crash(site):
         wait_for(clients[-1].is_flowing, f"messages flow over {name}")
     crash = time.monotonic()
     site.crash(master)
-    site.names("broker_missing", master)
+    site.names("too_few_replicas", f"Start the node at {master}")
     wait_for(lambda: all(max(one.ledger().acknowledged.values()) > crash + 5 for one in clients), "both clients send again")
     assert [max(one.ledger().failures, default=0) > crash for one in clients] == [True, False]
 
@@ -474,7 +474,7 @@ def test_a_second_broker_name(site):
     site.consume("spread", 1)
     site.signal(signal.SIGSTOP, *THREE, node="broker-b")
     assert "lag unknown" in site.cafmq("group list", code=None)
-    site.names("group_problem", "its lag is unknown.* cafmq cluster show")
+    site.names("unresponsive", "broker-b")
     assert re.search("broker-b.*respon", site.cafmq("cluster show", code=None))
     site.signal(signal.SIGCONT, *THREE, node="broker-b")
     site.recovers()
