@@ -55,8 +55,8 @@ def test_new_groups_after_a_failover(exhausted, java_options, private_machines):
         if exhausted != "neither":
             fill_to(cluster, slave if exhausted == "slave" else master, 99.5)
 
-        cluster.spawn(*sdks.JAVA, *java_options, f"-Duser.home={cluster.folder}", "NewGroups", f"{address(OUTSIDE)}:{PROXY}", "shop", SECRET,
-                      "orders", name="groups")
+        cluster.spawn(*sdks.JAVA, *java_options, f"-Duser.home={cluster.folder}", "NewGroups", f"{address(OUTSIDE)}:{PROXY}", "shop",
+                      SECRET, "orders", name="groups")
         wait_for(lambda: "joins group orderly" in cluster.log(), "the orderly consumer joins", 90)
         if exhausted == "master":
             time.sleep(5)

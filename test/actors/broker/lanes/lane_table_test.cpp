@@ -1,7 +1,6 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/lanes/lane_table.hpp"
-
 #include "messages/group_flow.hpp"
 
 namespace cafmq::lane_table_test {
