@@ -139,6 +139,8 @@ struct console_server::inside {
   const settings values;
   guarded_server server;
   readiness ready;
+  std::atomic<bool> has_passed_balancer_check{false}; ///< the last one
+  std::atomic<bool> is_draining{false};
   int port = 0;
   user_list users;
   cluster_users broker_users;
@@ -328,14 +330,20 @@ void console_server::inside::add_routes() {
   server.Get("/health",
              [](const Request&, Response& to) { to.set_content("alive\n", plain_text); });
   server.Get("/ready", [this](const Request& request, Response& to) {
+    const bool is_balancer = request.get_param_value("exclude") == "controller";
     with_node(to, [&](const node& running) {
       const auto look = [&](auto patience) { return running.metrics(patience, 0s); };
-      const auto why = request.get_param_value("exclude") == "controller"
-                         ? ready.probe(look)
-                         : ready.obstacle(look(1s));
+      const auto why = is_balancer ? ready.probe(look) : ready.obstacle(look(1s));
+      if (is_balancer) has_passed_balancer_check = why.empty();
       if (!why.empty()) to.status = status::unavailable;
       to.set_content((why.empty() ? "ready" : why) + "\n", plain_text);
     });
+    // A failed check makes a balancer close the connections that are being drained. The closed
+    // ports keep new ones away.
+    if (is_balancer && is_draining) {
+      to.status = 200;
+      to.set_content("draining\n", plain_text);
+    }
   });
   server.Get("/metrics", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
@@ -412,6 +420,7 @@ void console_server::show(const node& running) {
 }
 
 void console_server::leave() {
+  inside_->is_draining = inside_->values.has("namesrv") && inside_->has_passed_balancer_check;
   std::unique_lock lock{inside_->node_mutex};
   inside_->shown = nullptr;
   const auto last = std::move(inside_->watch);

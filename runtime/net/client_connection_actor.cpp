@@ -200,6 +200,8 @@ void open_session(connection_pointer self) {
   const auto& make = state.is_learner()                     ? terms.sites.make_follower
                      : is_proxied && terms.sites.make_proxy ? terms.sites.make_proxy
                                                             : terms.make;
+  state.has_proxy_session =
+    &make == &terms.sites.make_proxy || terms.sites.forwarded_as == site_greeting::purpose::proxy;
   const auto place = place_of(state);
   const std::lock_guard lock{state.terms->making};
   state.session = make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
@@ -458,7 +460,8 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
     },
     [=](const io::connection_closed_msg&) { self->quit(); },
     [=](stop_serving) {
-      if (self->state.session && self->state.is_grpc.value_or(false))
+      if (self->state.has_proxy_session
+          || (self->state.session && self->state.is_grpc.value_or(false)))
         self->send(self->state.session, client_input{{}, {}, true});
       else
         self->quit(client_cut_off());

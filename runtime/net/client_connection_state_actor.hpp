@@ -39,6 +39,7 @@ struct client_connection_state : client_admission {
   std::size_t open_bytes = 0;
   std::size_t unread_bytes = 0;
   bool is_forwarded = false; ///< to the other site
+  bool has_proxy_session = false;
   bool is_halted = false;
   bool is_heard = true; ///< since the last look
 };

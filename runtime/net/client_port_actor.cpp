@@ -50,7 +50,7 @@ namespace {
 /// RocketMQ's clients send heartbeats every 30 s, and give a silent server up after 120 s.
 constexpr std::chrono::seconds silence_max{120};
 
-/// How long gRPC clients get to finish their calls when the server stops.
+/// How long gRPC and proxied clients get to finish their calls when the server stops.
 constexpr std::chrono::seconds stop_grace{3};
 
 /// Gives sockets to the acceptor.
@@ -99,6 +99,7 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   make_safe(self);
   const auto lines = std::make_shared<connection_table>(self->system());
   const auto ending = std::make_shared<std::optional<caf::error>>();
+  const auto listeners = std::make_shared<std::vector<io::accept_handle>>();
   self->set_down_handler([=](const caf::down_msg& down) {
     lines->forget(down.source);
     if (*ending && lines->all().empty()) self->quit(**ending);
@@ -107,6 +108,9 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
   self->set_exit_handler([=](const caf::exit_msg& message) {
     if (lines->all().empty()) return self->quit(message.reason);
     *ending = message.reason;
+    // First, so that a load balancer takes the clients that connect again to another server.
+    for (const auto& listener : std::exchange(*listeners, {}))
+      self->close(listener);
     for (const auto& [address, line] : lines->all())
       caf::anon_send(line.connection, stop_serving{});
     self->delayed_anon_send(self, stop_grace, stop_serving{});
@@ -125,6 +129,7 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
       auto& backend =
         dynamic_cast<io::network::default_multiplexer&>(self->system().middleman().backend());
       const auto take = taker_for(caf::actor{self});
+      listeners->push_back(io::network::accept_hdl_from_socket(port.listener));
       self->add_doorman(
         caf::make_counted<link_doorman>(backend, port.listener, port_guests{take, {}, false}));
     },

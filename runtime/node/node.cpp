@@ -145,6 +145,9 @@ public:
     report_->expect_end();
     figures_.reset();
     const auto deadline = std::chrono::steady_clock::now() + stop_limit;
+    // First, because its open sends may need the other roles.
+    ended_ = end_actor(*system_, proxy_clients_.acceptor, "proxy's port", deadline) && ended_;
+    proxy_clients_ = {};
     if (broker_) ended_ = broker_->stop(deadline) && ended_;
     broker_.reset();
     if (controller_) ended_ = controller_->stop(deadline) && ended_;
@@ -153,8 +156,6 @@ public:
       static_cast<void>(system_->middleman().unpublish(name_server_, name_server_port_));
       ended_ = end_actor(*system_, route_clients_.acceptor, "clients' port", deadline) && ended_;
       route_clients_ = {};
-      ended_ = end_actor(*system_, proxy_clients_.acceptor, "proxy's port", deadline) && ended_;
-      proxy_clients_ = {};
       ended_ = end_actor(*system_, name_server_, "name server", deadline) && ended_;
     }
     ended_ = end_actor(*system_, site_connector_, "site connector", deadline) && ended_;

@@ -316,14 +316,14 @@ class LoadedSite(Site):
             assert "unordered" in client.name or not client.ledger().overtaking
 
     @contextlib.contextmanager
-    def no_failed_send(self, proxy_restarts: int = 0):
-        """A proxy's restart closes its connections, and Java's remoting client does not repeat a send to a chosen queue."""
+    def no_failed_send(self, old_proxy_stops: int = 0):
+        """A proxy of 1.3 closes its connections at once, and Java's remoting client does not repeat a send to a chosen queue."""
         before = [len(one.ledger().failures) for one in self.clients]
         yield
         self.await_deliveries()
         failed = {one.name: len(one.ledger().failures) - count for one, count in zip(self.clients, before, strict=True)}
         print(f"failed sends: {failed}", flush=True)
-        assert failed.pop("remoting") <= proxy_restarts and not any(failed.values())
+        assert failed.pop("remoting") <= old_proxy_stops and not any(failed.values())
 
     def audit(self) -> None:
         """A new group finds everything that was acknowledged."""
@@ -348,7 +348,7 @@ def upgrade(site: LoadedSite) -> None:
     rejection.parent.mkdir(exist_ok=True)
     rejection.write_text("[Service]\nExecStartPost=/usr/bin/cmp /usr/bin/cafmq /opt/cafmq\n")
     site.shell("ssh mq1 cp /usr/bin/cafmq /opt")
-    with site.no_failed_send(proxy_restarts=4):
+    with site.no_failed_send(old_proxy_stops=3):
         others = site.processes("mq2", "mq3")
         assert "It runs with its previous program again" in site.follow([f"! {loop} 2>&1"])
         runs("mq1", "broker-a", "old")
@@ -370,7 +370,7 @@ def change_a_setting(site: LoadedSite) -> None:
 def try_bad_settings(site: LoadedSite) -> None:
     good = json.loads((site.folder / "cluster/operator/cluster.json").read_text()).get("overrides", {})
     others = site.processes("mq2", "mq3")
-    with site.no_failed_send(proxy_restarts=1):
+    with site.no_failed_send():
         for path, result in ("/var/lib/absent/log", "Nothing was changed"), ("/var/lib/cafmq", "It runs with its previous file again"):
             assert result in site.roll_out(fails=True, overrides=good | {"*/name-server": {"node": {"logFile": path}}})
         site.roll_out(overrides=good)
@@ -442,8 +442,10 @@ def test_changes_under_load(package, options, request):
         site.isolate()
         site.launch()
         if "upgrade" in chosen:
+            site.shell("sed -i 's,GET /ready$,&?exclude=controller,' cluster/operator/haproxy.cfg")  # as the changelog says
+            site.load_balancer()
             upgrade(site)
-        with site.no_failed_send(proxy_restarts=3 if "upgrade" in chosen else 0):
+        with site.no_failed_send():
             site.roll_out()  # takes the edited folders over
         for name, stage in STAGES.items():
             if name in chosen:

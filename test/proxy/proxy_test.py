@@ -51,10 +51,10 @@ class TwoPairs(Cluster):
     def promote(self) -> None:
         self.cafmq("cluster", "promote", "broker-a", str(3 - self.master()))
 
-    def kill(self, node: str) -> None:
+    def kill(self, node: str, how: signal.Signals = signal.SIGKILL) -> None:
         """It starts again at once."""
         with contextlib.closing(os.fdopen(os.pidfd_open(self.pids[node]))) as process:
-            os.kill(self.pids[node], signal.SIGKILL)
+            os.kill(self.pids[node], how)
             select.select([process], [], [], LIMIT_SECONDS)
         self.all_nodes("start")
 
@@ -62,6 +62,7 @@ class TwoPairs(Cluster):
 Event = Callable[[TwoPairs], None]
 MASTER_CHANGES: list[Event] = [TwoPairs.promote, lambda cluster: cluster.kill(f"broker-a-{cluster.master()}"), TwoPairs.promote]
 PROXY_DEATHS: list[Event] = [functools.partial(TwoPairs.kill, node=f"name-server-{number}") for number in (1, 2, 3)]
+PROXY_STOPS: list[Event] = [functools.partial(TwoPairs.kill, node=f"name-server-{number}", how=signal.SIGTERM) for number in (1, 2, 3)]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,7 +77,7 @@ class Case:
 CASES = {"proxy": Case(MASTER_CHANGES),
          "direct": Case([TwoPairs.promote, lambda cluster: cluster.all_nodes("restart")], uses_proxy=False),
          "tls": Case(MASTER_CHANGES, requires_tls=True), "forwarded": Case(MASTER_CHANGES, is_forwarded=True),
-         "proxy-killed": Case(PROXY_DEATHS, is_forwarded=True, resends=True)}
+         "proxy-killed": Case(PROXY_DEATHS, is_forwarded=True, resends=True), "proxy-stopped": Case(PROXY_STOPS, is_forwarded=True)}
 
 
 @functools.cache

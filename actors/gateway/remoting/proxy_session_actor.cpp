@@ -39,6 +39,15 @@ constexpr std::chrono::seconds opening_limit{2};
 /// Of the route subscription, unless a poll of the directory has renewed it.
 constexpr std::chrono::seconds renewal_period{35};
 
+/// Java's client connects again, and repeats the request there. It leaves the old connection open.
+constexpr remoting::response_code go_away{1500};
+/// RocketMQ 5.3.1. Apache's servers also send GO_AWAY only to later versions.
+constexpr std::int32_t last_version_without_go_away = 475;
+/// GO_AWAY is a response, so a stopping proxy waits this long after a request for the next one.
+constexpr std::chrono::milliseconds next_request_wait{2'000};
+/// For requests that the client has written before it read GO_AWAY.
+constexpr std::chrono::milliseconds go_away_wait{500};
+
 struct state {
   static inline const char* name = "proxy_session";
 
@@ -56,6 +65,8 @@ struct state {
   bool asks_directory_again = false;
   proxy_table::time_point renewal = proxy_table::time_point::max();
   proxy_table::time_point reminder = proxy_table::time_point::max();
+  bool is_stopping = false;
+  proxy_table::time_point active_until{}; ///< a stop does not close the connection before then
 };
 
 using inbox = extended_handle<client_session, void(forward_request), void(tunnel_output),
@@ -188,8 +199,15 @@ void act(pointer self, std::shared_ptr<void> charge) {
     self->send(session.parts.client, std::move(effects.output));
   if (effects.wants_directory) ask_directory(self);
   if (now >= session.renewal) subscribe(self);
+  auto due = std::min(session.table.due(), session.renewal);
+  if (session.is_stopping) {
+    if (now < session.active_until)
+      due = std::min(due, session.active_until);
+    else if (!session.table.has_open_sends())
+      return self->quit(client_cut_off());
+  }
   // Reminders cannot be taken back, so one is only added where it is the earliest.
-  if (const auto due = std::min(session.table.due(), session.renewal); due < session.reminder) {
+  if (due < session.reminder) {
     session.reminder = std::max(due, now);
     self->delayed_send(self, session.reminder - now, proxy_due{});
   }
@@ -277,7 +295,21 @@ void update_scope(pointer self, const remoting::command& request) {
     add_brokers_of(self, {std::string{remoting::request_fields{request}.text_or("topic", {})}});
 }
 
+/// CafMQ's clients need none: they repeat their sends when the connection closes.
+bool takes_go_away(const remoting::command& request) {
+  return request.version > last_version_without_go_away && !request.is_from_cafmq
+         && !request.is_oneway();
+}
+
+void send_go_away(pointer self, const remoting::answer_slip& to) {
+  client_output output{{}, to.request_bytes};
+  remoting::append_answer(output.frames, to, {go_away, "the proxy is stopping; connect again"});
+  self->send(self->state.parts.client, std::move(output));
+  self->state.active_until = self->clock().now() + go_away_wait;
+}
+
 void take_input(pointer self, const client_input& input) {
+  self->state.is_stopping |= input.is_stopping;
   auto& table = self->state.table;
   const auto now = self->clock().now();
   const bool is_readable = read_requests(
@@ -286,6 +318,10 @@ void take_input(pointer self, const client_input& input) {
       table.take_reply(reply, to);
     },
     [&](const remoting::command& request, const remoting::answer_slip& to) {
+      if (takes_go_away(request)) {
+        if (self->state.is_stopping) return send_go_away(self, to);
+        self->state.active_until = now + next_request_wait;
+      }
       if (auto& only = self->state.only_broker; !only)
         only =
           remoting::request_fields{request}.text_or(remoting::only_broker_field, {}).substr(0, 256);
@@ -322,7 +358,7 @@ proxy_table::tunnel_id tunnel_at(const state& session, const caf::actor_addr& wh
 void take_down(pointer self, const caf::down_msg& down) {
   auto& session = self->state;
   if (down.source == session.parts.client.address())
-    return self->quit(cut_off_or_normal(down.reason));
+    return self->quit(session.is_stopping ? client_cut_off() : cut_off_or_normal(down.reason));
   const auto id = tunnel_at(session, down.source);
   if (session.tunnels.erase(id) == 0) return;
   session.table.closed(id, self->clock().now());

@@ -422,6 +422,12 @@ proxy_table::time_point proxy_table::due() const {
   return std::min({requests_.due(), links_due_, directory_due_});
 }
 
+bool proxy_table::has_open_sends() {
+  return std::ranges::any_of(requests_.ids(), [this](request_id id) {
+    return requests_.at(id).route.repeats == repetition::deduplicated;
+  });
+}
+
 void proxy_table::wake_by(time_point when) { links_due_ = std::min(links_due_, when); }
 
 void proxy_table::expire(time_point now) {

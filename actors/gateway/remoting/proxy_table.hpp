@@ -84,6 +84,7 @@ public:
 
   effects advance(time_point now);
   time_point due() const;
+  bool has_open_sends();
   /// The broker names that a directory has listed, and that the client uses.
   std::vector<std::string> brokers() const;
 
