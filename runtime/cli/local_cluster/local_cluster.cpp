@@ -105,8 +105,8 @@ std::vector<local_cluster::node> local_cluster::nodes_of(const std::string& fold
     faults.insert(faults.end(), read.faults.begin(), read.faults.end());
     const auto& values = read.values;
     const bool is_name_server = values.has("namesrv");
-    nodes.push_back(
-      {file.stem(), fs::absolute(file), address_of(values), values.has("broker"), is_name_server});
+    nodes.push_back({file.stem(), fs::absolute(file), address_of(values), values.has("broker"),
+                     is_name_server, values.broker.async_learner});
     add_tls_of(values, data_, client_);
     all_require_tls &= values.node.cluster_tls.mode == cluster_tls_mode::required;
     if (!is_name_server) continue;

@@ -31,6 +31,7 @@ public:
     std::string address; ///< likewise
     bool is_broker = false;
     bool is_name_server = false;
+    bool is_learner = false;
   };
 
   explicit local_cluster(const std::string& data);

@@ -96,7 +96,7 @@ exit_code start_cluster(const local_options& options) {
     topic_creator = write_configurations(story, folder);
   }
   bool is_well = print_nodes(options, cluster.start(folder));
-  if (is_well) await_failover_ready(cluster);
+  if (is_well) await_failover_ready(cluster, cluster.nodes_of(folder));
   if (is_well) is_well = add_topics(options, story, topic_creator);
   if (!options.json) {
     const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
@@ -130,7 +130,7 @@ exit_code restart_cluster(const local_options& options) {
                          "a scenario's cluster instead");
   auto cluster = options.cluster();
   if (!print_nodes(options, restart_in_turn(cluster, options.place))) return exit_code::failed;
-  await_failover_ready(cluster);
+  await_failover_ready(cluster, cluster.nodes_of(options.place));
   return exit_code::ok;
 }
 
