@@ -340,7 +340,7 @@ void console_server::inside::add_routes() {
     });
     // A failed check makes a balancer close the connections that are being drained. The closed
     // ports keep new ones away.
-    if (is_balancer && is_draining) {
+    if (is_balancer && is_draining && request.get_param_value("draining") == "ok") {
       to.status = 200;
       to.set_content("draining\n", plain_text);
     }

@@ -91,7 +91,7 @@ listen cafmq
   timeout client 1h
   timeout server 1h
   option redispatch 1
-  option httpchk GET /ready?exclude=controller
+  option httpchk GET /ready?exclude=controller&draining=ok
   default-server check port {CONSOLE} inter {CHECK_INTERVAL_SECONDS}s fall 1 rise 2 on-marked-down shutdown-sessions
 {servers}""")
         self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg", name="haproxy")

@@ -56,7 +56,8 @@ def test_it_finishes_open_sends_and_redirects_new_ones(cluster):
         assert ask(line, ROUTE, version=JAVA_5_3_1) == 0
         with socket.socket() as another:
             assert another.connect_ex((LOOPBACK, port)) != 0
-        assert (status(console, "/ready?exclude=controller"), status(console, "/ready")) == (200, 503)
+        assert status(console, "/ready?exclude=controller&draining=ok") == 200
+        assert status(console, "/ready?exclude=controller") == status(console, "/ready") == 503
         broker.resume()
         assert response_code(line) == 0
         assert not line.read()

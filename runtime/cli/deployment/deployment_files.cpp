@@ -168,7 +168,7 @@ defaults
   timeout server 1h
   option redispatch 1
   option allbackups
-  option httpchk GET /ready?exclude=controller
+  option httpchk GET /ready?exclude=controller&draining=ok
   # Clients verify the nodes themselves; the health check carries no secret.
   default-server check check-ssl verify none port )"
                      + std::to_string(console_port)
