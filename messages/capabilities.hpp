@@ -32,7 +32,7 @@ constexpr capability_set capabilities_of(request_receiver server) {
   capability_set result;
 #define CAFMQ_ADD(name, reply, to, needed, ...)                                                    \
   result.add(is_received_by(request_receiver::to, server) ? capability::needed : capability::none);
-  CAFMQ_REQUESTS(CAFMQ_ADD)
+  CAFMQ_REQUESTS(CAFMQ_ADD) // NOLINT(bugprone-branch-clone): some rows need none
 #undef CAFMQ_ADD
   return result;
 }
