@@ -161,6 +161,7 @@ struct audit_entry {
     first_offset,      ///< of a queue at its master, before time is skipped
     taken_over,        ///< the first master of a promoted site had this record
     recall_taken_over, ///< the same for the record of this message's recall
+    expired_end,       ///< of the expired messages of a queue that have left the master's log
   };
   story_time at{0};
   kind what;

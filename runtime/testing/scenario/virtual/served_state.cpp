@@ -84,11 +84,15 @@ log_position logged_expiry(const metadata_log& records) {
 
 /// Only the master's log can say that a message has expired. A master that copied a segment late
 /// keeps it longer than its predecessor did, because a segment's age is that of the local file.
-std::string expiry_difference(const store_view& own, const shared_view& master, const story& of) {
+std::string expiry_difference(const store_view& own, const shared_view& master, const story& of,
+                              const std::vector<message_place>& expired_ends) {
   const auto begin = master->extent().begin, expired = logged_expiry(metadata_log_of(master, 0));
   for (const auto& queue : master->queues()) {
     if (outlives_segments(queue.topic) || is_compacted(of, queue.topic.value)) continue;
     auto first = master->offsets(queue).min;
+    for (const auto& end : expired_ends)
+      if (end.topic == queue.topic.value && end.queue == queue.id.value)
+        first = std::max(first, queue_offset{end.offset});
     auto served = master->read_body(queue, first);
     while (served && begin <= served->first && served->first < expired) {
       first = first + 1;
@@ -134,12 +138,36 @@ std::string metadata_difference(simulation::simulated_cluster& cluster,
 
 } // namespace
 
+std::vector<audit_entry> expired_with_segments(simulation::simulated_cluster& cluster,
+                                               const std::string& master,
+                                               const std::string& topic) {
+  std::vector<audit_entry> result;
+  const auto view = cluster.stored(master);
+  if (!view) return result;
+  for (const auto& queue : view->queues()) {
+    if (queue.topic.value != topic) continue;
+    auto end = view->offsets(queue).min;
+    for (; end.value > 0; end = end + -1)
+      if (const auto last = view->read_body(queue, end + -1);
+          !last || last->first < view->extent().begin)
+        break;
+    result.push_back(
+      {.what = audit_entry::kind::expired_end, .place = {topic, {}, queue.id.value, end.value}});
+  }
+  return result;
+}
+
 void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
                        const std::string& master, last_look& result) {
   if (!result.is_quiet || master.empty()) return;
   const bool may_lose_files =
     has_step(of, {deed::delete_file, deed::empty_file, deed::truncate_file, deed::revert_file,
                   deed::damage_disk, deed::tear_disk, deed::fill_disk});
+  std::vector<message_place> expired_ends;
+  for (const auto& one : result.audit)
+    if (one.what == audit_entry::kind::expired_end
+        && one.place.broker == broker_name_of(of, master))
+      expired_ends.push_back(one.place);
   for (const auto& replica : replicas_of(of, master)) {
     const auto view = cluster.runs(replica) ? cluster.stored(replica) : nullptr;
     if (!view) continue;
@@ -152,7 +180,7 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
       difference = metadata_difference(cluster, replica);
     }
     if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
-      difference = expiry_difference(*view, cluster.stored(master), of);
+      difference = expiry_difference(*view, cluster.stored(master), of, expired_ends);
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
   }
 }

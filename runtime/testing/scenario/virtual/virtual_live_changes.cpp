@@ -3,6 +3,7 @@
 
 #include "messages/operations.hpp"
 #include "messages/topic_retention.hpp"
+#include "runtime/testing/scenario/virtual/served_state.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"
 
 namespace cafmq::scenario {
@@ -35,6 +36,10 @@ caf::error virtual_performance::retain(const step& what) {
     const auto known =
       cluster_.system.ask<topic_configs>(cluster_.broker(master), get_topic_configs{{what.topic}});
     if (!known) continue;
+    for (auto& one : expired_with_segments(cluster_, master, what.topic)) {
+      one.place.broker = broker;
+      records_.add(std::move(one));
+    }
     auto config = known->topics.front();
     config.attributes[retention_attribute] =
       retention_value(std::chrono::ceil<std::chrono::seconds>(what.by));
