@@ -1,4 +1,5 @@
 // A drain waits for each member of a broadcasting group.
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::broadcast_progress_test {
@@ -86,6 +87,23 @@ TEST_CASE_FIXTURE(broadcast_stage,
   must<group_deleted>(delete_group{caches});
   join("new");
   CHECK(unread_after_report("new", 3) == 0);
+}
+
+TEST_CASE_FIXTURE(live_testing::live_stage,
+                  "added queues: a broker can learn late of a broadcasting member") {
+  const queue_position start{{{"orders"}, {0}}, {0}}, end{start.queue, {3}};
+  const auto is_sent_back = [&](const char* client) {
+    const auto store = caf::actor_cast<caf::actor>(metadata_store("a"));
+    system.send(store, add_broadcast_queues{{"caches"}, {client}, {start}});
+    const auto checked =
+      system.ask<broadcast_start_checked>(store, check_broadcast_start{{"caches"}, {client}, end});
+    REQUIRE(checked);
+    return checked->skips_added_queue;
+  };
+  system.advance(11min);
+  CHECK(is_sent_back("late"));
+  restart(); // as for an upgrade, after which no member may start over
+  CHECK_FALSE(is_sent_back("of an earlier release"));
 }
 
 } // namespace cafmq::broadcast_progress_test

@@ -20,11 +20,13 @@ checked_reader unread_row(const group_name& group, const client_id& client,
   return {group, queue, client, true, added_queue_unread};
 }
 
-/// Another broker's present members say nothing of who read an older topic before it came here.
-bool is_new_topic(const metadata_store_parts& parts, const topic_name& topic) {
-  constexpr wall_time_ms age_max = 600'000;
-  const auto found = parts.tables.topics().find(topic);
-  return found != parts.tables.topics().end() && parts.clock() - found->second.created < age_max;
+/// A topic from long before this process may date from a release that did not record its readers.
+/// They would be sent back to messages that they have consumed.
+bool is_new_topic(const metadata_store_state& state, const topic_name& topic) {
+  constexpr wall_time_ms restart_margin = 600'000;
+  const auto& topics = state.parts.tables.topics();
+  const auto found = topics.find(topic);
+  return found != topics.end() && found->second.created > state.started_at - restart_margin;
 }
 
 /// A pull from the start of the queue marks it as read.
@@ -73,7 +75,7 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
   cut_changes rows;
   for (const auto& one : request.added)
     if (auto row = unread_row(request.group, request.client, one.queue);
-        is_new_topic(state.parts, one.queue.topic) && table.find(row) == nullptr)
+        is_new_topic(state, one.queue.topic) && table.find(row) == nullptr)
       rows.readers.push_back(std::move(row));
   change(self, std::move(rows));
   // These members have found the queue before this broker knew of them.
@@ -88,7 +90,7 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
 broadcast_start_checked check_start(pointer self, const check_broadcast_start& request) {
   auto& state = self->state;
   const bool skips = skips_unread_queue(self, request);
-  if (!skips && is_new_topic(state.parts, request.start.queue.topic)) {
+  if (!skips && is_new_topic(state, request.start.queue.topic)) {
     if (state.broadcast_starts.size() >= broadcast_starts_max) state.broadcast_starts.pop_front();
     state.broadcast_starts.push_back(request);
   }

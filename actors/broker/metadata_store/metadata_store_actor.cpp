@@ -219,6 +219,7 @@ void begin(pointer self, metadata_store_parts parts) {
     flush(self); // and ends
   });
   self->state.parts = std::move(parts);
+  self->state.started_at = self->state.parts.clock();
   if (self->state.parts.is_new_identity)
     write_identity(self->state.parts.files, self->state.parts.identity);
   begin_copies(self);

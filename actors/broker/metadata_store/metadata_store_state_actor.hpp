@@ -62,6 +62,7 @@ struct metadata_store_state {
   /// Of all light groups; counted again at most once in a flush interval.
   std::optional<std::size_t> light_offsets;
   std::deque<check_broadcast_start> broadcast_starts; ///< in new topics
+  wall_time_ms started_at = 0;
 
   metadata_role role = metadata_role::following;
   metadata_listener_handle listener; ///< the broker; null until it has named the role
