@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "actors/support/safe_actor.hpp"
+#include "runtime/net/dial_backoff.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/site_dial.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::site_forwarder {
 
@@ -53,6 +55,8 @@ struct forwarder_state {
   std::vector<char> waiting; ///< until the socket is open
   std::size_t unsettled = 0; ///< the client's connection reads no more while these are many
   caf::actor_clock::time_point deadline;
+  caf::actor_clock::time_point dial_started;
+  dial_backoff backoff;
 };
 
 using pointer = caf::stateful_actor<forwarder_state, io::broker>*;
@@ -79,6 +83,7 @@ void dial_target(pointer self) {
   if (!own.target->is_on() || self->clock().now() >= self->state.deadline) return self->quit();
   const auto address = own.target->address();
   if (address.empty()) return self->delayed_anon_send(self, retry_pause, try_dial{});
+  self->state.dial_started = self->clock().now();
   self->system().spawn<caf::detached>(
     [address, dialer = own.dialer, greeting = own.greeting, forwarder = self->address()] {
       auto opened = dialer->open(address, greeting);
@@ -88,8 +93,14 @@ void dial_target(pointer self) {
 }
 
 void take_socket(pointer self, const scribe_maker& make) {
-  if (!make) return self->delayed_anon_send(self, 4 * retry_pause, try_dial{});
   auto& state = self->state;
+  if (!make) {
+    // Longer than a node's pause, because each client dials for itself.
+    const auto now = self->clock().now();
+    state.backoff.record_failure(state.dial_started, now, system_random()());
+    return self->delayed_anon_send(self, 3 * retry_pause + state.backoff.pause_left(now),
+                                   try_dial{});
+  }
   state.scribe = make(self->system().middleman().backend());
   state.socket = state.scribe->hdl();
   self->add_scribe(state.scribe);

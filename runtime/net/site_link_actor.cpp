@@ -4,8 +4,10 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
+#include <functional>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "actors/client/remoting/remote_calls.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
@@ -14,22 +16,35 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/sites.hpp"
+#include "runtime/net/call_after_actor.hpp"
+#include "runtime/net/dial_backoff.hpp"
 #include "runtime/net/site_dial.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::site_link {
 
 /// A reminder to itself.
 struct look_at_link {};
 
+/// To a link or a dialer. Response: `shared_link`.
+struct share_link {};
+struct shared_link {
+  caf::actor handle;
+};
+
 } // namespace cafmq::site_link
 
 CAFMQ_LOCAL_MESSAGE(cafmq::site_link::look_at_link)
+CAFMQ_LOCAL_MESSAGE(cafmq::site_link::share_link)
+CAFMQ_LOCAL_MESSAGE(cafmq::site_link::shared_link)
 
 namespace cafmq::site_link {
 
 namespace {
 
 constexpr std::chrono::seconds silence_limit{10};
+/// A connection outlasts a lost machine, whose address may belong to a new process by now.
+constexpr std::chrono::seconds shared_silence_limit{2};
 
 // -- the dialing end ------------------------------------------------------------------------------
 
@@ -40,11 +55,12 @@ struct link_state {
   remote::line_handle line;
   std::map<std::uint64_t, caf::response_promise> open;
   std::uint64_t requests = 0;
-  bool is_heard = true;
+  caf::actor_clock::time_point heard;
 };
 
-using link_inbox = typed_handle<site_listing(get_site), learner_response(learner_request),
-                                void(remote::frames_received), void(look_at_link)>;
+using link_inbox =
+  typed_handle<site_listing(get_site), learner_response(learner_request),
+               void(remote::frames_received), void(look_at_link), shared_link(share_link)>;
 using link_pointer = link_inbox::stateful_pointer<link_state>;
 
 template <class Reply, class Request>
@@ -75,65 +91,138 @@ link_inbox::behavior_type link_actor(link_pointer self, const remote::line_maker
                                      const caf::actor_addr& connector) {
   make_safe(self);
   self->state.line = make(caf::actor_cast<remote::line_end>(self));
+  self->state.heard = self->clock().now();
   self->monitor(self->state.line);
   self->monitor(caf::actor_cast<caf::strong_actor_ptr>(connector));
   self->set_down_handler([=](const caf::down_msg&) { end_link(self); });
-  self->delayed_send(self, silence_limit, look_at_link{});
+  self->delayed_send(self, 2 * silence_limit, look_at_link{});
   return {
     [=](const get_site& query) { return call<site_listing>(self, query); },
     [=](const learner_request& request) { return call<learner_response>(self, request); },
     [=](const remote::frames_received& news) {
-      self->state.is_heard = true;
+      self->state.heard = self->clock().now();
       if (!self->state.calls.take(news, [](const remoting::command&) {})) end_link(self);
     },
     [=](look_at_link reminder) {
-      if (!std::exchange(self->state.is_heard, false)) return end_link(self);
+      if (self->clock().now() - self->state.heard >= silence_limit) return end_link(self);
       self->delayed_send(self, silence_limit, reminder);
     },
+    [=](share_link) -> caf::result<shared_link> {
+      if (self->clock().now() - self->state.heard > shared_silence_limit)
+        return make_error(errc::request_timeout, "the other site is silent");
+      return shared_link{caf::actor_cast<caf::actor>(self)};
+    },
   };
 }
+
+using dialer_handle = typed_handle<shared_link(share_link)>;
 
 /// It blocks, responds, and ends.
-template <class Link, class Connect>
-caf::result<Link> dial_link(connector_handle::pointer self, site_dialer& dialer,
-                            const caf::actor_addr& connector, const Connect& to) {
-  self->quit();
-  auto opened = dialer.open(to.address, {});
-  if (!opened) return opened.error();
-  if (!caf::actor_cast<caf::strong_actor_ptr>(connector))
-    return make_error(errc::service_not_available, "the node is stopping");
-  auto& system = self->system();
-  const auto link = system.spawn(link_actor, line_maker_of(system, std::move(*opened)), connector);
-  return Link{caf::actor_cast<decltype(Link::handle)>(link), capability_set::all()};
-}
-
-caf::result<controller_link> refuse_controller(const connect_controller&) {
-  return make_error(errc::not_supported, "each site has its own controllers");
-}
-
-connector_handle::behavior_type dialer_actor(connector_handle::pointer self,
-                                             const std::shared_ptr<site_dialer>& dialer,
-                                             const caf::actor_addr& connector) {
+dialer_handle::behavior_type dialer_actor(dialer_handle::pointer self,
+                                          const std::shared_ptr<site_dialer>& dialer,
+                                          const std::string& address,
+                                          const caf::actor_addr& connector) {
   make_safe(self);
-  return {
-    [=](const connect_name_server& to) {
-      return dial_link<name_server_link>(self, *dialer, connector, to);
-    },
-    [=](const connect_broker& to) { return dial_link<broker_link>(self, *dialer, connector, to); },
-    [](const connect_controller& to) { return refuse_controller(to); },
-  };
+  return {[=](share_link) -> caf::result<shared_link> {
+    self->quit();
+    auto opened = dialer->open(address, {});
+    if (!opened) return opened.error();
+    if (!caf::actor_cast<caf::strong_actor_ptr>(connector))
+      return make_error(errc::service_not_available, "the node is stopping");
+    auto& system = self->system();
+    return shared_link{caf::actor_cast<caf::actor>(
+      system.spawn(link_actor, line_maker_of(system, std::move(*opened)), connector))};
+  }};
 }
 
-connector_handle::behavior_type connector_actor(connector_handle::pointer self,
+using on_link = std::function<void(const caf::expected<shared_link>&)>;
+
+struct connector_state {
+  static inline const char* name = "site_connector";
+
+  struct peer {
+    caf::actor_addr link;
+    dial_backoff backoff;
+    std::vector<on_link> waiting; ///< for the one open attempt
+  };
+  std::map<std::string, peer> peers; ///< by address
+  std::shared_ptr<site_dialer> dialer;
+  random_source random = system_random();
+};
+
+using connector_pointer = connector_handle::stateful_pointer<connector_state>;
+
+void end_attempt(connector_pointer self, const std::string& address,
+                 const caf::expected<shared_link>& outcome) {
+  for (const auto& then : std::exchange(self->state.peers[address].waiting, {}))
+    then(outcome);
+}
+
+void dial_peer(connector_pointer self, const std::string& address) {
+  const auto started = self->clock().now();
+  if (const auto pause = self->state.peers[address].backoff.pause_left(started); pause.count() > 0)
+    return call_after(self, pause, [=] { dial_peer(self, address); });
+  make_request(
+    self, self->spawn<caf::detached>(dialer_actor, self->state.dialer, address, self->address()),
+    caf::infinite, share_link{})
+    .then(
+      [=](const shared_link& link) {
+        auto& known = self->state.peers[address];
+        known.link = link.handle.address();
+        known.backoff = {};
+        end_attempt(self, address, link);
+      },
+      [=](const caf::error& why) {
+        self->state.peers[address].backoff.record_failure(started, self->clock().now(),
+                                                          self->state.random());
+        end_attempt(self, address, why);
+      });
+}
+
+void find_link(connector_pointer self, const std::string& address, on_link then) {
+  constexpr std::size_t peers_max = 10'000;
+  auto& peers = self->state.peers;
+  if (peers.size() > peers_max)
+    std::erase_if(peers, [](const auto& one) { return one.second.waiting.empty(); });
+  auto& known = peers[address];
+  known.waiting.push_back(std::move(then));
+  if (known.waiting.size() > 1) return;
+  const auto link = caf::actor_cast<link_inbox>(known.link);
+  if (!link) return dial_peer(self, address);
+  make_request(self, link, caf::infinite, share_link{})
+    .then([=](const shared_link& shared) { end_attempt(self, address, shared); },
+          [=](const caf::error&) { dial_peer(self, address); });
+}
+
+template <class Link>
+caf::result<Link> connect_peer(connector_pointer self, const std::string& address) {
+  auto promise = self->make_response_promise<Link>();
+  find_link(self, address, [promise](const caf::expected<shared_link>& link) mutable {
+    if (link)
+      promise.deliver(
+        Link{caf::actor_cast<decltype(Link::handle)>(link->handle), capability_set::all()});
+    else
+      promise.deliver(caf::error{link.error()});
+  });
+  return promise;
+}
+
+connector_handle::behavior_type connector_actor(connector_pointer self,
                                                 const std::shared_ptr<site_dialer>& dialer) {
   make_safe(self);
-  const auto next = [=] {
-    return self->spawn<caf::detached>(dialer_actor, dialer, self->address());
-  };
+  self->state.dialer = dialer;
+  self->set_exit_handler([=](const caf::exit_msg& exit) {
+    for (const auto& known : self->state.peers)
+      end_attempt(self, known.first,
+                  make_error(errc::service_not_available, "the node is stopping"));
+    self->quit(exit.reason);
+  });
   return {
-    [=](const connect_name_server& to) { return self->delegate(next(), to); },
-    [=](const connect_broker& to) { return self->delegate(next(), to); },
-    [](const connect_controller& to) { return refuse_controller(to); },
+    [=](const connect_name_server& to) { return connect_peer<name_server_link>(self, to.address); },
+    [=](const connect_broker& to) { return connect_peer<broker_link>(self, to.address); },
+    [](const connect_controller&) -> caf::result<controller_link> {
+      return make_error(errc::not_supported, "each site has its own controllers");
+    },
   };
 }
 

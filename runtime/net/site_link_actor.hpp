@@ -13,8 +13,8 @@ namespace cafmq {
 
 class site_dialer;
 
-/// Its handles of name servers and brokers take only those two requests. Each has a connection of
-/// its own, and ends when that has been silent for 10 s.
+/// Its handles of name servers and brokers take only those two requests. The users of an address
+/// share one while it responds. It ends when its connection has been silent for 10 s.
 connector_handle spawn_site_connector(caf::actor_system& system,
                                       std::shared_ptr<site_dialer> dialer);
 

@@ -6,9 +6,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "runtime/net/client_port.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/publish.hpp"
+#include "runtime/net/site_dial.hpp"
+#include "runtime/net/site_link_actor.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "support/fake_broker.hpp"
 
@@ -175,6 +178,30 @@ TEST_CASE_FIXTURE(fixture, "connector: a node uses a link again for as long as i
   const auto successor = connect_to_broker(local(publish(*far, broker, "127.0.0.1", *port)));
   REQUIRE(successor);
   CHECK(successor->handle.id() == broker.id());
+}
+
+TEST_CASE_FIXTURE(fixture, "site connector: users share a link, and get a new one after its end") {
+  const node_config config;
+  const auto tls = *tls_terms::make(config);
+  const auto follow = [&](const gateway::client_connection& client, const gateway::client_place&) {
+    return spawn_site_session(*far, client, {}, {});
+  };
+  const auto clients = make_client_port(*far, tls, follow, {}, {.make_follower = follow});
+  const auto address = local(publish(*far, broker, "127.0.0.1", 0, {clients.take}));
+  caf::anon_send_exit(connector, caf::exit_reason::user_shutdown);
+  connector = spawn_site_connector(*near, std::make_shared<site_dialer>(config.cluster_tls, *tls));
+  const auto link_id = [&] {
+    const auto link = connect_to_broker(address);
+    return link ? link->handle.id() : 0;
+  };
+  const auto first = connect_to_broker(address);
+  CHECK(first);
+  if (first) {
+    CHECK(link_id() == first->handle.id());
+    caf::anon_send_exit(first->handle, caf::exit_reason::user_shutdown);
+    CHECK(link_id() > first->handle.id());
+  }
+  caf::anon_send_exit(clients.acceptor, caf::exit_reason::user_shutdown);
 }
 
 } // namespace connector_actor_test
