@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <utility>
 #include <vector>
 
@@ -39,12 +40,13 @@ class link_stream : public network::stream {
 public:
   link_stream(network::default_multiplexer& backend, network::native_socket socket, writing when)
       : stream(backend, socket),
-        backlog_(when == writing::in_pauses ? backlog_of(backend) : nullptr), when_(when) {
+        backlog_(when == writing::in_pauses ? backlog_of(backend) : nullptr),
+        budget_(when == writing::at_once ? client_budget_of(backend) : nullptr), when_(when) {
     policy_.is_direct = when == writing::at_once;
   }
 
   void handle_event(network::operation what) override {
-    if (what == network::operation::read) policy_.begin_turn();
+    if (what == network::operation::read) return read_turn();
     if (what == network::operation::write) {
       gathered_ = flushes_;
       flushes_ = 0;
@@ -93,6 +95,14 @@ public:
   }
 
 private:
+  /// The loop reports a socket that is not read again in its next poll.
+  void read_turn() {
+    if (budget_ != nullptr && !budget_->may_read(last_round_)) return;
+    policy_.begin_turn();
+    handle_event_impl(network::operation::read, policy_);
+    if (budget_ != nullptr) budget_->charge(policy_.turn_bytes());
+  }
+
   /// A node may have thousands of idle clients, and each has had a large response at some time.
   /// CAF swaps two buffers for each write, and shows only the unused one. So a write that is
   /// discarded brings out the other.
@@ -128,6 +138,8 @@ private:
 
   link_transport policy_;
   backlog_entry backlog_;
+  client_read_budget* budget_; // null: it reads in every turn
+  std::uint64_t last_round_ = 0;
   network::stream_manager* owner_ = nullptr;
   std::size_t flushed_bytes_ = 0;
   writing when_;
@@ -213,6 +225,12 @@ caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::nat
 
 std::size_t bytes_being_written(caf::io::scribe& link) {
   return static_cast<link_scribe&>(link).bytes_being_written();
+}
+
+bool has_unread_bytes(caf::io::scribe& link) {
+  int bytes = 0;
+  return !static_cast<link_scribe&>(link).policy().is_drained()
+         && ::ioctl(basp_scribe::socket_of(link.hdl()), FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
 caf::io::scribe_ptr make_native_scribe(network::multiplexer& backend, network::native_socket socket,

@@ -29,6 +29,8 @@ caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_
 /// What `flush` has taken from the buffer and could not finish at once; 0: nothing.
 /// Pre: one of the functions above has made `link`.
 std::size_t bytes_being_written(caf::io::scribe& link);
+/// Whether the last read has left bytes in the socket. Pre: likewise.
+bool has_unread_bytes(caf::io::scribe& link);
 
 /// A connection for CAF's node protocol. With several I/O threads, one of them serves its socket.
 /// If a dialed node answers with a refusal, that is stored in `refusal` before the connection

@@ -35,6 +35,10 @@ public:
     is_drained_ = false;
   }
 
+  std::size_t turn_bytes() const { return turn_bytes_; }
+  /// The last read in clear text got less than it asked for.
+  bool is_drained() const { return is_drained_; }
+
   /// Reads nothing when the turn is over. The loop reports the socket again in its next poll.
   rw_state read_some(std::size_t& result, int socket, void* to, std::size_t size) {
     result = 0;

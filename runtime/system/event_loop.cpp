@@ -203,6 +203,7 @@ bool event_loop::poll_busily() {
 }
 
 void event_loop::poll_sockets() {
+  client_budget_.begin_turn();
   if (expects_response_ && !has_jobs() && expects_response_.exchange(false)
       && busy_poll_.is_due()) {
     const bool has_arrived = poll_busily();

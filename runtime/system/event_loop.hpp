@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "runtime/system/busy_poll.hpp"
+#include "runtime/system/client_read_budget.hpp"
 #include "runtime/system/link_backlog.hpp"
 
 namespace cafmq {
@@ -74,6 +75,9 @@ public:
 
   /// Of the native links in this loop.
   const std::shared_ptr<link_backlog>& backlog() const { return backlog_; }
+
+  /// Only the thread that has the loop may use it.
+  client_read_budget& client_budget() { return client_budget_; }
 
   /// Gives the loop to a spare thread if the disk job of the last call still runs. False: there has
   /// been no disk job since then.
@@ -137,6 +141,7 @@ private:
   std::optional<timer_event> timers_;
   std::atomic<bool> expects_response_{false};
   busy_poll busy_poll_;
+  client_read_budget client_budget_;
   std::deque<std::function<void()>> deferred_;
   std::optional<std::chrono::steady_clock::time_point> deferred_since_; // the last turn left some
   std::shared_ptr<link_backlog> backlog_ = std::make_shared<link_backlog>();

@@ -103,6 +103,12 @@ caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop) {
   return &loop;
 }
 
+client_read_budget* client_budget_of(caf::io::network::multiplexer& loop) {
+  auto* ours = dynamic_cast<event_loop*>(&loop);
+  if (ours == nullptr || &loop != &loop.system().middleman().backend()) return nullptr;
+  return &ours->client_budget();
+}
+
 std::shared_ptr<link_backlog> backlog_of(caf::io::network::multiplexer& loop) {
   const auto* ours = dynamic_cast<event_loop*>(&loop);
   return ours == nullptr ? nullptr : ours->backlog();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "runtime/system/busy_poll.hpp"
+#include "runtime/system/client_read_budget.hpp"
 #include "runtime/system/link_backlog.hpp"
 
 // The event loops of a node. The main loop has the ports, the native protocol and the broker. With
@@ -44,6 +45,9 @@ caf::execution_unit* disk_home_of(caf::io::network::multiplexer& loop);
 
 /// Null for CAF's own loop.
 std::shared_ptr<link_backlog> backlog_of(caf::io::network::multiplexer& loop);
+
+/// Null unless `loop` is the main loop of a node: no other has both clients and links.
+client_read_budget* client_budget_of(caf::io::network::multiplexer& loop);
 
 /// Keeps the home of an actor until `system` has ended. Reminders that an actor has sent to itself
 /// come after its end, too, and ask its home first.
