@@ -80,6 +80,8 @@ struct node_config {
   std::int64_t client_memory_bytes = 0;
   /// Trades CPU time for the latency of single replicated sends; 0: off.
   std::uint32_t busy_poll_micros = 200;
+  /// How long producers wait. Trades refusals under overload for timely responses; 0: off.
+  std::chrono::milliseconds send_timeout{0};
 };
 
 } // namespace cafmq

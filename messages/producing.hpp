@@ -55,6 +55,8 @@ struct send_batch {
   std::int64_t layout = 0;
   /// Of a compacted topic: a message is left out if the store has a newer one of its key.
   bool is_key_copy = false;
+  /// Its sender stops waiting then; zero: that is unknown.
+  std::chrono::steady_clock::time_point deadline{};
 };
 CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
               any_type)

@@ -72,6 +72,7 @@ public:
   /// It differs for each process, and for each start of one.
   caf::actor_addr broker_address() const { return broker_.address(); }
   const ip_address& client_address() const { return client_address_; }
+  std::chrono::steady_clock::time_point now() const { return session_->clock().now(); }
 
   /// For a request that was refused before it had a principal. `user` is what it claims.
   void log_refusal(std::string_view user, const caf::error& why) const;

@@ -69,6 +69,7 @@ public:
       return;
     }
     same->batch.count += one.count;
+    same->batch.deadline = std::max(same->batch.deadline, batch.deadline);
     same->members.push_back(std::move(one));
     same->drafts.insert(same->drafts.end(), drafts.begin(), drafts.end());
   }

@@ -13,6 +13,7 @@
 #include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/gathered_sends.hpp"
 #include "actors/rules/light_rules.hpp"
+#include "actors/rules/send_deadline.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/send_user.hpp"
@@ -108,7 +109,10 @@ private:
     while (!queued_.empty() && unanswered_bytes_ < window_bytes) {
       auto next = std::move(queued_.front());
       queued_.pop_front();
-      pass_on(std::move(next));
+      if (const auto why = check_deadline(next.batch, broker_.now()))
+        refuse_all(next, why);
+      else
+        pass_on(std::move(next));
     }
   }
 
@@ -143,11 +147,15 @@ private:
       for (auto& one : sends.split())
         store(std::move(one));
     else
-      for (const auto& one : sends.members) {
-        if constexpr (requires { one.to.in_doubt(one.sent); })
-          if (code == errc::outcome_unknown) one.to.in_doubt(one.sent);
-        one.to.refused(why);
-      }
+      refuse_all(sends, why);
+  }
+
+  static void refuse_all(const run& sends, const caf::error& why) {
+    for (const auto& one : sends.members) {
+      if constexpr (requires { one.to.in_doubt(one.sent); })
+        if (code_of(why) == errc::outcome_unknown) one.to.in_doubt(one.sent);
+      one.to.refused(why);
+    }
   }
 
   void send_back(const principal& who, translated_send send, const Ticket& to) {

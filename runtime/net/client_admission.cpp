@@ -54,7 +54,9 @@ bool client_admission::lacks_tls(const tls_terms& terms) const {
 }
 
 gateway::client_place client_admission::place(const tls_terms& terms) const {
-  return {peer.ipv4, peer.port, is_trusted(*this, terms), peer.host, transport_of(*this, terms)};
+  return {
+    peer.ipv4, peer.port,           is_trusted(*this, terms), peer.host, transport_of(*this, terms),
+    nullptr,   terms.send_timeout()};
 }
 
 std::string clear_text_refusal(const tls_terms& terms, const char* advice) {

@@ -134,8 +134,12 @@ auto notifier(connection_pointer self) {
 
 void pass_to_session(connection_pointer self, std::vector<char> frames,
                      std::shared_ptr<const void> permit = {}) {
-  self->send(self->state.session,
-             client_input{std::move(frames), {}, false, std::move(permit), self->clock().now()});
+  self->send(self->state.session, client_input{std::move(frames),
+                                               {},
+                                               false,
+                                               std::move(permit),
+                                               self->clock().now(),
+                                               self->state.backlog.wait()});
 }
 
 void grant_permits(connection_pointer self) {
@@ -440,6 +444,9 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
   self->configure_read(socket, io::receive_policy::at_most(state.read_bytes));
   return {
     [=](io::new_data_msg& news) {
+      if (self->state.terms->tls->send_timeout().count() > 0)
+        self->state.backlog.note_read(news.buf.size(), has_unread_bytes(*self->state.scribe),
+                                      self->clock().now());
       auto& start = self->state.start;
       start ? take_start(self, *start, news.buf) : take_or_defer(self, news.buf);
       // CAF reads into this buffer again, and never shrinks it.

@@ -10,6 +10,7 @@
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_admission.hpp"
 #include "runtime/net/client_connection_actor.hpp"
+#include "runtime/net/socket_backlog.hpp"
 
 namespace cafmq {
 
@@ -24,6 +25,7 @@ struct client_connection_state : client_admission {
   caf::io::scribe_ptr scribe;
   gateway::client_session session; ///< null until the first request
   remoting::frame_cutter cutter;
+  socket_backlog backlog;
   client_terms_ptr terms;
   /// The first bytes, while they may be a PROXY header.
   std::optional<std::vector<char>> start = std::vector<char>{};

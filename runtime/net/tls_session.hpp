@@ -33,6 +33,7 @@ public:
   const peer_policy& policy() const { return policy_; }
   /// What the clients of all its ports may hold together.
   const std::shared_ptr<gateway::memory_budget>& client_memory() const { return client_memory_; }
+  std::chrono::milliseconds send_timeout() const { return send_timeout_; }
 
   /// For a new connection of an application. Without a configured certificate one is made when the
   /// first client needs it, as Apache's brokers do: it encrypts, and proves nothing. Null when
@@ -51,6 +52,7 @@ private:
   bool verifies_clients_ = false;
   peer_policy policy_;
   std::shared_ptr<gateway::memory_budget> client_memory_;
+  std::chrono::milliseconds send_timeout_{};
   std::shared_ptr<tls_context> configured_;
   std::shared_ptr<tls_context> cluster_;
   std::once_flag generation_;

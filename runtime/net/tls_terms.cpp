@@ -41,6 +41,7 @@ caf::expected<std::shared_ptr<tls_terms>> tls_terms::make(const node_config& con
   terms->verifies_clients_ = !config.tls_server_trust_cert_path.empty();
   terms->policy_ = peer_policy{config};
   terms->client_memory_ = client_memory_of(config);
+  terms->send_timeout_ = config.send_timeout;
   if (terms->may_encrypt() && (!config.tls_server_cert_path.empty() || terms->verifies_clients_)) {
     // Files that serve both purposes are replaced for both or for none.
     const auto& native = config.cluster_tls;

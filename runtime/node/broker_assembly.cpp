@@ -355,7 +355,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
     {store, counters, ports.clock, ports.local_hour, ports.log, lease, config.slave_timeout,
      config.slow_request, config.min_in_sync_replicas, live, ports.tier,
      loaded.identity.id + ports.new_store_id, [view] { return metadata_snapshot(view); },
-     cold_reader_, confirmed_clock_, record_clock_});
+     cold_reader_, confirmed_clock_, record_clock_, ports.configured->node.send_timeout});
   loaded.files = ports.metadata;
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;

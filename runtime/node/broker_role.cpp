@@ -139,8 +139,7 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
                                    const std::optional<gateway::access_keeper>& access,
                                    const gateway::controller_access& controllers,
                                    const std::shared_ptr<gateway::forwarding_state>& forwarding,
-                                   const read_budget& responses,
-                                   const std::shared_ptr<gateway::memory_budget>& memory,
+                                   const read_budget& responses, const tls_terms& terms,
                                    const std::function<log_extent()>& log,
                                    const std::shared_ptr<gateway::client_registry>& clients) {
   gateway::session_facts facts;
@@ -162,29 +161,30 @@ gateway::session_maker sessions_of(caf::actor_system& system, const broker_handl
   parse_ipv4(config.broker_ip1, facts.broker_address);
   // The port and the tunnel host each have a copy of the maker.
   const auto sessions = std::make_shared<std::atomic<std::uint32_t>>(0);
-  return
-    [=, &system](const gateway::client_connection& client, const gateway::client_place& place) {
-      auto here = facts;
-      here.client_address = place.address;
-      here.client_port = place.port;
-      here.client_host = place.host;
-      here.is_trusted = place.is_trusted;
-      return gateway::spawn_broker_session(
-        system,
-        {.client = client,
-         .broker = broker,
-         .facts = std::move(here),
-         .clock = system_wall_clock(),
-         .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++*sessions, 0},
-         .clients = clients,
-         .access = access,
-         .home = session_home_for(client),
-         .controllers = controllers,
-         .forwarding = forwarding,
-         .place = place,
-         .charge_output = [responses](std::size_t bytes) { return responses.charge(bytes); },
-         .memory = memory});
-    };
+  return [=, &system, memory = terms.client_memory(), timeout = terms.send_timeout()](
+           const gateway::client_connection& client, gateway::client_place place) {
+    place.send_timeout = timeout; // also of a tunnel
+    auto here = facts;
+    here.client_address = place.address;
+    here.client_port = place.port;
+    here.client_host = place.host;
+    here.is_trusted = place.is_trusted;
+    return gateway::spawn_broker_session(
+      system,
+      {.client = client,
+       .broker = broker,
+       .facts = std::move(here),
+       .clock = system_wall_clock(),
+       .keys = {facts.broker_address, static_cast<std::uint32_t>(::getpid()), ++*sessions, 0},
+       .clients = clients,
+       .access = access,
+       .home = session_home_for(client),
+       .controllers = controllers,
+       .forwarding = forwarding,
+       .place = place,
+       .charge_output = [responses](std::size_t bytes) { return responses.charge(bytes); },
+       .memory = memory});
+  };
 }
 
 /// A program that embeds a node keeps its own level until an operator changes it.
@@ -334,10 +334,9 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   const auto forwarding = std::make_shared<gateway::forwarding_state>();
   forwarding->has_controllers = !config.controller_addr.empty();
   const auto clients = std::make_shared<gateway::client_registry>();
-  const auto sessions =
-    sessions_of(system, broker, config, inside.port, inside.access,
-                {connector, {}, inside.broker.config()}, forwarding, inside.reads.responses,
-                terms.tls->client_memory(), inside.broker.log_reader(), clients);
+  const auto sessions = sessions_of(
+    system, broker, config, inside.port, inside.access, {connector, {}, inside.broker.config()},
+    forwarding, inside.reads.responses, *terms.tls, inside.broker.log_reader(), clients);
   const auto loops = client_loops(system);
   gateway::spawn_tunnel_host(system, {broker,
                                       {config.broker_name},

@@ -9,6 +9,7 @@
 #include "actors/broker/store/integrity/store_scan.hpp"
 #include "actors/broker/store/latest_values.hpp"
 #include "actors/broker/store/log_home.hpp"
+#include "actors/rules/send_deadline.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
@@ -28,6 +29,7 @@ void commit_log_state::open_burst() {
 caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
   follow_settings();
   if (!may_store()) return not_master();
+  if (auto late = check_deadline(batch, now(), parts.send_timeout)) return late;
   if (deleter.is_deleting(batch.topic.value))
     return make_error(errc::service_not_available,
                       "topic " + batch.topic.value + " is being deleted");

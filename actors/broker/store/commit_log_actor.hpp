@@ -43,7 +43,8 @@ struct commit_log_parts {
   cold_reader_handle cold_reader{}; ///< needed with a tier
   /// As `replica_clocks::confirmed`; null: `clock` needs no confirmation.
   std::function<std::optional<wall_time_ms>()> confirmed_clock{};
-  wall_clock record_clock{}; ///< as `replica_clocks::store_time`; null: `clock`
+  wall_clock record_clock{};                 ///< as `replica_clocks::store_time`; null: `clock`
+  std::chrono::milliseconds send_timeout{0}; ///< node.sendTimeoutMs
 };
 
 /// Starts the only writer of a store, with a flusher that ends before it. An exit message is the

@@ -168,6 +168,7 @@ void take_input(pointer self, const client_input& input) {
   auto& session = self->state;
   if (session.is_closed) return;
   session.unsettled_bytes += input.frames.size();
+  session.admission.note_input(self->clock().now(), input.backlog);
   auto events =
     session.transport.receive({input.frames.data(), input.frames.size()}, self->clock().now());
   for (const auto stream : session.transport.take_cancelled())
@@ -217,6 +218,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
                                         [=](const topic_name& topic) { join_again(self, topic); },
                                         parts.transport, parts.place.memory});
   self->state.memory = memory_lease{parts.place.memory};
+  self->state.admission = send_admission{parts.place.send_timeout};
   self->state.parts.emplace(std::move(parts));
   self->delayed_anon_send(self, upkeep_interval, upkeep_due{});
   return {

@@ -16,6 +16,7 @@
 #include "actors/gateway/grpc/http2_transport.hpp"
 #include "actors/gateway/grpc/lite_translation.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
+#include "actors/gateway/send_admission.hpp"
 #include "actors/rules/renewals.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/name_server_readiness.hpp"
@@ -200,6 +201,7 @@ struct session_state {
   std::map<std::pair<caf::actor_id, stream_id>, stream_id> incoming_ids;
   stream_id last_incoming = 0;
   std::optional<std::uint32_t> send_turn;
+  send_admission admission;
   std::uint32_t broker_turn = 0;
   std::uint32_t check_turn = 0;
   std::uint32_t upkeeps = 0;

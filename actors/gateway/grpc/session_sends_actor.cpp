@@ -119,12 +119,17 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     send->born = self->state.parts->clock();
   auto wanted = request_for(self, to, send->topic, replica_use::master);
   wanted.bytes = send->bytes;
-  wanted.choose = [=](const topic_route& route) {
+  wanted.choose = [=, permit = send_admission::permit{}](
+                    const topic_route& route) mutable -> caf::expected<message_queue> {
     auto& turn = self->state.send_turn;
     if (!turn) turn = self->state.parts->clients->next_turn();
     if (!send->message_group.empty()) send->layout = fingerprint_of(route.queues);
-    return send->message_group.empty() ? queue_in_turn(route, (*turn)++)
-                                       : queue_of_group(route, send->message_group);
+    auto queue = send->message_group.empty() ? queue_in_turn(route, (*turn)++)
+                                             : queue_of_group(route, send->message_group);
+    if (!queue || permit || !self->state.admission.is_on()) return queue;
+    permit = self->state.admission.admit(queue->broker.value, self->clock().now());
+    if (!permit) return overload_error();
+    return queue;
   };
   wanted.run = [=](const relay_attempt& attempt) {
     if (!unpack_if_permitted(self, to, attempt, *send)) return;
@@ -132,6 +137,7 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     if (!prepared) return attempt(prepared.error());
     auto& batch = std::get<send_batch>(prepared->letter);
     batch.layout = send->layout;
+    batch.deadline = to.deadline;
     const bool is_half = batch.half;
     attempt.send(std::move(*prepared), [=](const send_receipt& receipt, const sent_messages& sent) {
       if (!attempt.succeed()) return;

@@ -9,6 +9,7 @@
 
 #include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
+#include "actors/gateway/remoting/request_admission.hpp"
 #include "actors/gateway/remoting/request_limits.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/client_cut_off.hpp"
@@ -114,9 +115,10 @@ void take_send(session_pointer self, const command& request, const request_conte
                        : std::nullopt;
   if (first) read = read_send(request, parts->facts, parts->keys, parts->clock(), first);
   if (!read) return refuse(self, to, read.error());
-  if (to.is_repeated || first
-      || (request.is_from_cafmq && request.find(remoting::repeated_field) != nullptr))
-    mark_repeated(*read);
+  if (first || is_repeated_send(request, to)) mark_repeated(*read);
+  if (auto* batch = std::get_if<send_batch>(&read->letter))
+    batch->deadline =
+      request.is_oneway() ? send_admission::time_point::max() : self->state.admission.deadline();
   self->state.sends.submit(to.who, std::move(*read), {self, to});
 }
 
@@ -382,13 +384,21 @@ void serve(session_pointer self, const command& request, const answer_slip& slip
 
 void take_input(session_pointer self, const client_input& input) {
   if (pass_between_sessions(self, input)) return;
+  const auto now = self->clock().now();
+  self->state.admission.note_input(now, input.backlog);
   const bool is_readable = read_requests(
     input,
     [=](const command& reply, const answer_slip& to) {
       take_client_reply(self, reply);
       answer(self, to, {});
     },
-    [=](const command& request, const answer_slip& to) { serve(self, request, to); });
+    [=](const command& request, answer_slip& to) {
+      // While sends are in doubt, any send may repeat one.
+      if (admit_request(self->state.admission, request, {}, to, now)
+          || !self->state.doubted.empty())
+        return serve(self, request, to);
+      answer(self, to, overload_response());
+    });
   self->state.sends.flush();
   if (is_readable) return;
   self->state.sends.drain();
@@ -409,6 +419,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     self->state.broker.follow_users(
       [users = parts.access->desk](const auto& done, const on_error&) { done(users->rules()); });
   self->state.memory = memory_lease{parts.place.memory};
+  self->state.admission = send_admission{parts.place.send_timeout};
   self->state.parts.emplace(std::move(parts));
   return {
     [=](const client_input& input) { take_input(self, input); },

@@ -18,6 +18,7 @@
 #include "actors/gateway/remoting/membership_ledger.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/gateway/remoting/session_output.hpp"
+#include "actors/gateway/send_admission.hpp"
 #include "actors/gateway/send_pipeline_actor.hpp"
 #include "actors/rules/read_selection.hpp"
 #include "actors/security/connection_login.hpp"
@@ -132,6 +133,7 @@ struct broker_session_state {
   client_id client; ///< as the last heartbeat says
   std::optional<client_registry::registration> registered;
   doubted_sends doubted;
+  send_admission admission;
   principal user; ///< of the last heartbeat
   std::map<group_name, consumer> consumers;
   std::map<group_name, principal> producers; ///< likewise with their users

@@ -34,6 +34,7 @@ struct client_input {
   /// gone.
   std::shared_ptr<const void> permit{};
   std::chrono::steady_clock::time_point arrived{};
+  std::chrono::steady_clock::duration backlog{}; ///< how long they waited in the socket, about
 };
 
 /// Frames for the client.
@@ -56,6 +57,7 @@ struct client_place {
   std::string host{}; ///< the address as text, also IPv6; empty: `address`
   client_transport transport = client_transport::clear_text;
   std::shared_ptr<memory_account> memory{}; ///< of its connection; null: that is elsewhere
+  std::chrono::milliseconds send_timeout{}; ///< node.sendTimeoutMs of the node that serves it
 };
 
 /// Of frames that a proxy or a former master has passed on.

@@ -10,6 +10,7 @@
 #include "actors/gateway/remoting/key_query_turns.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_table.hpp"
+#include "actors/gateway/remoting/request_admission.hpp"
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/client_cut_off.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -59,6 +60,7 @@ struct state {
   key_query_turns key_queries;
   std::pair<std::size_t, std::chrono::seconds> heartbeat_round; ///< its hash and time
   proxy_table table;
+  send_admission admission;
   std::map<proxy_table::tunnel_id, tunnel_handle> tunnels; ///< the open ones, all monitored
   client_session routes;                                   ///< null until it is needed
   bool is_asking_directory = false;
@@ -312,12 +314,14 @@ void take_input(pointer self, const client_input& input) {
   self->state.is_stopping |= input.is_stopping;
   auto& table = self->state.table;
   const auto now = self->clock().now();
+  self->state.admission.note_input(now, input.backlog);
+  client_output refusals;
   const bool is_readable = read_requests(
     input,
     [&](const remoting::command& reply, const remoting::answer_slip& to) {
       table.take_reply(reply, to);
     },
-    [&](const remoting::command& request, const remoting::answer_slip& to) {
+    [&](const remoting::command& request, remoting::answer_slip& to) {
       if (takes_go_away(request)) {
         if (self->state.is_stopping) return send_go_away(self, to);
         self->state.active_until = now + next_request_wait;
@@ -331,8 +335,12 @@ void take_input(pointer self, const client_input& input) {
         return take_key_query(self, request, to);
       if (route.target == request_target::name_server)
         return pass_to_name_server(self, request, to);
-      table.take_request(request, std::move(route), to, now);
+      if (admit_request(self->state.admission, request, route.broker, to, now))
+        return table.take_request(request, std::move(route), to, now);
+      remoting::append_answer(refusals.frames, to, overload_response());
+      refusals.settled_bytes += to.request_bytes;
     });
+  if (!refusals.frames.empty()) self->send(self->state.parts.client, std::move(refusals));
   act(self);
   if (!is_readable) self->quit();
 }
@@ -381,6 +389,7 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
     self->state.table = proxy_table{std::exchange(parts.memberships, {})};
   else
     self->send(caf::actor_cast<readiness_source_handle>(parts.directory), watch_readiness{});
+  self->state.admission = send_admission{parts.place.send_timeout};
   self->state.parts = std::move(parts);
   self->state.address = address;
   return {

@@ -2,10 +2,12 @@
 requireSeparateMachines: true
 nameServers:
   settings:
+    node: {sendTimeoutMs: 3000}
     controller: {balanceMasters: true}
 brokers:
   replicas: 3
   settings:
+    node: {sendTimeoutMs: 3000}
     broker: {minInSyncReplicas: 2, autoCreateTopicEnable: false}
 monitoring:
   annotations: true

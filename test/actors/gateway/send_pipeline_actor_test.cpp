@@ -40,12 +40,14 @@ caf::behavior slow_broker(caf::event_based_actor* self, const std::shared_ptr<br
 }
 
 struct window_stage {
-  window_stage() {
+  explicit window_stage(std::chrono::seconds timeout = {},
+                        std::int32_t flag = remoting::oneway_flag)
+      : send_timeout(timeout) {
     gateway::client_input input;
     const std::string body(gateway::fair_send_window_bytes / sends_per_window, 'x');
     for (int i = 0; i < sends; ++i)
       remoting::append_request(input.frames, remoting::header_format::json,
-                               remoting::request_code::send_message_v2, i, remoting::oneway_flag,
+                               remoting::request_code::send_message_v2, i, flag,
                                {{"a", "shop"},
                                 {"b", "orders"},
                                 {"e", std::to_string(i)},
@@ -59,6 +61,7 @@ struct window_stage {
   window_stage(const window_stage&) = delete;
   window_stage& operator=(const window_stage&) = delete;
 
+  std::chrono::seconds send_timeout;
   test::deterministic_system system;
   std::shared_ptr<broker_log> seen = std::make_shared<broker_log>();
   caf::actor broker = system.spawn(slow_broker, seen);
@@ -68,7 +71,8 @@ struct window_stage {
                       .broker = caf::actor_cast<broker_handle>(broker),
                       .facts = {"DefaultCluster", "broker-a"},
                       .clock = system.clock(),
-                      .keys = {1, 2, 3, 4}});
+                      .keys = {1, 2, 3, 4},
+                      .place = {.send_timeout = send_timeout}});
 };
 
 } // namespace
@@ -84,6 +88,19 @@ TEST_CASE_FIXTURE(window_stage, "send_pipeline: sends beyond the window follow e
 TEST_CASE_FIXTURE(window_stage, "send_pipeline: a client that disconnects loses no waiting send") {
   system.kill(connection);
   CHECK(seen->queues == std::vector{0, 1, 2, 3, 4, 5, 6, 7, 8, 9});
+}
+
+TEST_CASE("send_pipeline: with a timeout, waiting sends expire unless they are one-way") {
+  using namespace std::chrono_literals;
+  const auto passed_after = [](std::chrono::seconds wait, window_stage&& stage) {
+    stage.system.advance(wait);
+    stage.system.send(stage.broker, std::int32_t{0});
+    return stage.seen->queues.size() - sends_per_window;
+  };
+  CHECK(passed_after(2s, window_stage{3s, 0}) == 1);
+  CHECK(passed_after(4s, window_stage{3s, 0}) == 0);
+  CHECK(passed_after(4s, window_stage{0s, 0}) == 1);
+  CHECK(passed_after(4s, window_stage{3s, remoting::oneway_flag}) == 1);
 }
 
 } // namespace cafmq::send_pipeline_actor_test

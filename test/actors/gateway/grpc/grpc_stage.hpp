@@ -67,6 +67,7 @@ struct grpc_cluster : simulation::simulated_cluster {
   }
 
   broker_config config;
+  std::chrono::milliseconds send_timeout{}; ///< for later connections
 };
 
 inline pb::SendMessageRequest send_of(const std::string& body,
@@ -135,6 +136,7 @@ public:
                                              {0x0A000007, 2, false, "10.0.0.7"},
                                              system_.clock(),
                                              refusal};
+          parts.place.send_timeout = cluster.send_timeout;
           if (port) parts.clients = port; // else it is at a name server of its own
           return gateway::grpc::spawn_session(system_.system(), std::move(parts));
         })) {}
@@ -153,9 +155,13 @@ public:
       connection.forget();
       const auto bytes = http.take_output();
       is_busy = !bytes.empty();
-      if (is_busy) system_.send(session_, gateway::client_input{{bytes.begin(), bytes.end()}});
+      if (is_busy)
+        system_.send(session_, gateway::client_input{.frames = {bytes.begin(), bytes.end()},
+                                                     .backlog = backlog});
     }
   }
+
+  std::chrono::milliseconds backlog{}; ///< of what it sends
 
   void stop_server() {
     system_.send(session_, gateway::client_input{{}, {}, true});

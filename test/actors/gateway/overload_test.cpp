@@ -1,0 +1,84 @@
+// Each way in sheds load, and stores nothing that it has refused.
+
+#include <doctest/doctest.h>
+
+#include "actors/gateway/grpc/grpc_stage.hpp"
+#include "actors/rules/send_deadline.hpp"
+#include "messages/remoting/command.hpp"
+#include "runtime/testing/simulation/simulated_sessions.hpp"
+#include "support/log_stage.hpp"
+
+namespace cafmq::test::overload_test {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("overload: brokers and proxies refuse stale remoting sends only with a timeout") {
+  for (const bool is_proxied : {false, true}) {
+    grpc_cluster cluster;
+    auto& system = cluster.system;
+    const auto make = is_proxied
+                        ? simulation::proxy_sessions(system.system(), cluster.name_server("names"))
+                        : simulation::broker_sessions(system.system(), cluster.broker("a"),
+                                                      cluster.config, system.clock(), nullptr);
+    const auto response_code = [&](std::chrono::seconds timeout, std::chrono::seconds backlog) {
+      auto connection = system.spawn_probe();
+      const auto session = cluster.inside(is_proxied ? "names" : "a", [&] {
+        return make(connection.as<gateway::client_connection>(), {.send_timeout = timeout});
+      });
+      gateway::client_input input{.frames = {}, .backlog = backlog};
+      remoting::append_request(
+        input.frames, remoting::header_format::json, remoting::request_code::send_message_v2, 1, 0,
+        {{"a", "shop"}, {"b", "orders"}, {"e", "0"}, {"f", "0"}, {"g", "1"}, {"h", "0"}}, "x");
+      system.send(session, input);
+      system.advance(1s);
+      const auto output = connection.received<gateway::client_output>();
+      REQUIRE(output.size() == 1);
+      CHECK(output.front().settled_bytes == input.frames.size() + gateway::request_overhead);
+      return remoting::response_code{remoting::command_reader{}.read(output.front().frames)->code};
+    };
+    CHECK(response_code(3s, 1s) == remoting::response_code::system_busy);
+    CHECK(response_code(3s, 0s) == remoting::response_code::success);
+    CHECK(response_code(0s, 9s) == remoting::response_code::success);
+    CHECK(cluster.stored("orders") == 2);
+  }
+}
+
+TEST_CASE("overload: a stale gRPC send is refused") {
+  grpc_cluster cluster;
+  cluster.send_timeout = 3s;
+  grpc_client client{cluster};
+  const auto status_after = [&](std::chrono::seconds backlog) {
+    client.backlog = backlog;
+    return client.await<pb::SendMessageResponse>(client.start("SendMessage", send_of("x")))
+      .at(0)
+      .status()
+      .code();
+  };
+  CHECK(status_after(1s) == pb::TOO_MANY_REQUESTS);
+  CHECK(status_after(0s) == pb::OK);
+  CHECK(cluster.stored("orders") == 1);
+}
+
+TEST_CASE("overload: the log drops a send after its deadline, unless it is repeated") {
+  log_stage stage{flush_disk_type::async_flush};
+  auto batch = batch_of("orders", 0, {"x"});
+  batch.deadline = stage.system.now() + 1s;
+  stage.system.advance(2s);
+  const auto late = stage.send(batch);
+  REQUIRE_FALSE(late);
+  CHECK(code_of(late.error()) == errc::system_busy);
+  CHECK(stage.stored() == 0);
+  batch.repeated = true;
+  CHECK(stage.send(batch));
+}
+
+TEST_CASE("overload: without a deadline, the timeout counts from the broker's receipt") {
+  send_batch batch;
+  CHECK_FALSE(check_deadline(batch, batch.taken + 9s, 3s)); // the broker's own
+  batch.taken += 1s;
+  CHECK_FALSE(check_deadline(batch, batch.taken + 3s, 3s));
+  CHECK(check_deadline(batch, batch.taken + 4s, 3s));
+  CHECK_FALSE(check_deadline(batch, batch.taken + 4s));
+}
+
+} // namespace cafmq::test::overload_test
