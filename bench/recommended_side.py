@@ -47,7 +47,7 @@ class RecommendedCluster(SecuredCluster):
     def _run_node(self, name: str, settings: dict[str, Any]) -> None:
         if "broker" in settings:
             settings["broker"]["defaultMessageRequestMode"] = "POP"  # for Java consumers that leave the choice to the broker
-            settings["node"] = {"ioThreads": self.io_threads}
+            settings.setdefault("node", {})["ioThreads"] = self.io_threads
             settings["store"] |= self.store or {}
         super()._run_node(name, settings)
 
