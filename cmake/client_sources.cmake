@@ -1,7 +1,7 @@
 # What cafmq::client consists of. Each is a regular expression for the start of a path.
 set(client_folders "(messages|config|generated/commit|actors[/_](client|rules|support)|runtime[/_](client|format|net|system))")
 # These files of its folders serve only nodes, and have unity groups of their own.
-set(server_files "runtime/(net/(client_|link_doorman|link_verifier|port_reservation|publish|site_|tls_terms)|system/(json_log|log_))")
+set(server_files "runtime/(net/(client_|link_doorman|link_verifier|port_reservation|publish|site_|tls_terms)|system/(json_log|log_|process_))")
 
 # Removes all others from the list `variable`, whose paths are relative.
 function(cafmq_keep_client_sources variable)

@@ -15,6 +15,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "runtime/system/process_launcher.hpp"
+
 namespace cafmq::program {
 
 namespace {
@@ -43,14 +45,6 @@ void write_all(int to, std::string_view text) {
   ::_exit(0);
 }
 
-/// Waits until the child has ended; returns how, as waitpid does.
-int reap(pid_t process) {
-  int status = 0;
-  while (::waitpid(process, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status;
-}
-
 std::string last_line(std::string_view text) {
   while (!text.empty() && text.back() == '\n')
     text.remove_suffix(1);
@@ -77,7 +71,7 @@ std::chrono::nanoseconds worked(pid_t process) {
 child_pool::~child_pool() {
   for (const auto& one : children_) {
     ::kill(one.process, SIGKILL);
-    reap(one.process);
+    wait_for_child(one.process);
     ::close(one.output);
   }
 }
@@ -141,7 +135,7 @@ child_pool::outcome child_pool::finish(std::size_t index, bool is_late) {
   const auto done = std::move(children_[index]);
   children_.erase(children_.begin() + static_cast<std::ptrdiff_t>(index));
   if (is_late) ::kill(done.process, SIGKILL);
-  const int status = reap(done.process);
+  const int status = wait_for_child(done.process).value_or(0);
   ::close(done.output);
   const auto mark = done.said.find(result_mark);
   if (is_late) return {done.ticket, {}, "did not exit in time", true};

@@ -6,15 +6,14 @@
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <vector>
 
 #include "runtime/cli/spoken_log.hpp"
-
-extern char** environ;
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::program {
 
@@ -49,12 +48,6 @@ std::vector<std::string> variables_of(const received_message& message) {
   result.push_back(variable("TRACEPARENT", message.property(property::traceparent)));
   result.push_back(variable("TRACESTATE", message.property(property::tracestate)));
   return result;
-}
-
-/// Some shells would take the last of two variables with one name, others the first.
-bool is_replaced(std::string_view variable, const received_message& message) {
-  return !message.trace_id().empty()
-         && (variable.starts_with("TRACEPARENT=") || variable.starts_with("TRACESTATE="));
 }
 
 /// The program may end without having read everything: that is its business.
@@ -92,49 +85,23 @@ public:
   }
 
 private:
-  int file_ = -1;
+  int file_ = inherited_file;
 };
 
 /// The process, with its standard input at the other end of `pipe`; 0 when there is none.
 pid_t start(const std::string& command, const received_message& message,
             const std::array<int, 2>& pipe, const output_file& output) {
-  auto variables = variables_of(message);
-  std::vector<char*> environment;
-  for (auto** one = environ; *one != nullptr; ++one)
-    if (!is_replaced(*one, message)) environment.push_back(*one);
-  for (auto& one : variables)
-    environment.push_back(one.data());
-  environment.push_back(nullptr);
-  std::string shell = "sh", option = "-c", text = command;
-  std::array<char*, 4> arguments{shell.data(), option.data(), text.data(), nullptr};
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_adddup2(&files, pipe[0], STDIN_FILENO);
-  if (output.descriptor() >= 0)
-    ::posix_spawn_file_actions_adddup2(&files, output.descriptor(), STDOUT_FILENO);
-  posix_spawnattr_t attributes; // this program ignores SIGPIPE, others count on it
-  ::posix_spawnattr_init(&attributes);
-  sigset_t usual;
-  ::sigemptyset(&usual);
-  ::posix_spawnattr_setsigmask(&attributes, &usual);
-  ::sigaddset(&usual, SIGPIPE);
-  ::posix_spawnattr_setsigdefault(&attributes, &usual);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  pid_t process = 0;
-  const auto problem =
-    ::posix_spawn(&process, "/bin/sh", &files, &attributes, arguments.data(), environment.data());
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (problem == 0) return process;
-  say(std::string{"no process could be started for a message: "} + std::strerror(problem));
-  return 0;
-}
-
-int await(pid_t process) {
-  int status = 0;
-  while (::waitpid(process, &status, 0) < 0 && errno == EINTR) {
+  try {
+    // This program ignores SIGPIPE, others count on it.
+    return launch_process({.arguments = {"sh", "-c", command},
+                           .program = "/bin/sh",
+                           .environment = variables_of(message),
+                           .files = {pipe[0], output.descriptor()},
+                           .default_signals = {SIGPIPE}});
+  } catch (const std::system_error& problem) {
+    say("no process could be started for a message: " + problem.code().message());
+    return 0;
   }
-  return status;
 }
 
 } // namespace
@@ -152,7 +119,7 @@ consume_outcome run_for(const std::string& command, const received_message& mess
   if (process != 0) feed(pipe[1], message.body());
   ::close(pipe[1]);
   if (process == 0) return consume_status::reconsume_later;
-  const auto status = await(process);
+  const auto status = wait_for_child(process).value_or(0);
   if (output != nullptr) *output = printed.content();
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return consume_status::success;
   const bool is_hopeless = WIFEXITED(status) && WEXITSTATUS(status) == bad_data;

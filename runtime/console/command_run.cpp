@@ -7,17 +7,16 @@
 #include <fcntl.h>
 #include <fstream>
 #include <poll.h>
-#include <spawn.h>
 #include <stdexcept>
 #include <string_view>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 #include <utility>
 
 #include "config/config_show.hpp"
 #include "runtime/system/own_program.hpp"
-
-extern char** environ;
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::web {
 
@@ -95,30 +94,14 @@ class child_process {
 public:
   child_process(std::vector<std::string> arguments, int input, int output, int errors,
                 int settings) {
-    std::vector<char*> raw;
-    for (auto& argument : arguments)
-      raw.push_back(argument.data());
-    raw.push_back(nullptr);
-    posix_spawn_file_actions_t files;
-    ::posix_spawn_file_actions_init(&files);
-    ::posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    ::posix_spawn_file_actions_adddup2(&files, errors, STDERR_FILENO);
-    ::posix_spawn_file_actions_adddup2(&files, settings, settings_file);
-    ::posix_spawn_file_actions_addclosefrom_np(&files, settings_file + 1); // the node's sockets
-    posix_spawnattr_t attributes;
-    ::posix_spawnattr_init(&attributes);
-    sigset_t none;
-    ::sigemptyset(&none); // the node blocks its stop signals
-    ::posix_spawnattr_setsigmask(&attributes, &none);
-    ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    const int problem =
-      ::posix_spawn(&id_, own_program().c_str(), &files, &attributes, raw.data(), environ);
-    ::posix_spawnattr_destroy(&attributes);
-    ::posix_spawn_file_actions_destroy(&files);
-    if (problem != 0)
-      throw std::runtime_error(std::string{"the command could not be started: "}
-                               + std::strerror(problem));
+    try {
+      id_ = launch_process({.arguments = std::move(arguments),
+                            .program = own_program().string(),
+                            .files = {input, output, errors, settings},
+                            .closes_other_files = true}); // the node's sockets
+    } catch (const std::system_error& problem) {
+      throw std::runtime_error("the command could not be started: " + problem.code().message());
+    }
   }
   child_process(const child_process&) = delete;
   ~child_process() {
@@ -133,10 +116,7 @@ public:
   }
   void kill() const { ::kill(id_, SIGKILL); }
   int end() {
-    int status = 0;
-    while (::waitpid(id_, &status, 0) < 0 && errno == EINTR) {
-    }
-    id_ = -1;
+    const int status = wait_for_child(std::exchange(id_, -1)).value_or(0);
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 

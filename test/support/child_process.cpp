@@ -1,14 +1,16 @@
 #include "support/child_process.hpp"
 
 #include <cerrno>
+#include <csignal>
 #include <fcntl.h>
 #include <filesystem>
 #include <poll.h>
 #include <stdexcept>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
+
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::test {
 
@@ -33,21 +35,9 @@ bool readable(int fd, steady::time_point deadline) {
 child_process::child_process(std::vector<std::string> arguments, std::string log) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) throw std::runtime_error("no pipe for a child process");
-  std::vector<char*> words;
-  for (auto& argument : arguments)
-    words.push_back(argument.data());
-  words.push_back(nullptr);
-  pid_ = ::fork();
-  if (pid_ < 0) throw std::runtime_error("no child process");
-  if (pid_ == 0) {
-    int errors = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    int input = ::open("/dev/null", O_RDONLY);
-    ::dup2(input, 0);
-    ::dup2(ends[1], 1);
-    ::dup2(errors, 2);
-    ::execvp(words[0], words.data());
-    ::_exit(127);
-  }
+  pid_ = launch_process({.arguments = std::move(arguments),
+                         .files = {"/dev/null", ends[1], std::move(log)},
+                         .fails_by_exit_code = true});
   ::close(ends[1]);
   output_ = ends[0];
   ended_ = static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0));
@@ -121,10 +111,7 @@ std::optional<int> child_process::wait(duration limit) {
 
 void child_process::reap() {
   if (status_) return;
-  int status = 0;
-  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-  }
-  status_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  status_ = shell_exit_code(wait_for_child(pid_).value_or(0));
 }
 
 finished_process run(std::vector<std::string> arguments, std::chrono::milliseconds limit,

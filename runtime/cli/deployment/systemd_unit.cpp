@@ -1,18 +1,18 @@
 #include "runtime/cli/deployment/systemd_unit.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <grp.h>
 #include <iomanip>
 #include <pwd.h>
-#include <spawn.h>
 #include <sstream>
 #include <sys/wait.h>
+#include <system_error>
 #include <unistd.h>
 
 #include "config/tier_options.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::program {
 
@@ -24,10 +24,9 @@ constexpr const char* service_user_name = "cafmq";
 constexpr const char* service_directory = "/var/lib/cafmq";
 
 int exit_code_of(pid_t child) {
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0)
-    if (errno != EINTR) return errno;
-  return WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+  const auto status = wait_for_child(child);
+  if (!status) return ECHILD;
+  return WIFEXITED(*status) ? WEXITSTATUS(*status) : EINTR;
 }
 
 /// 0, or an errno. A node creates what it writes, so for a missing path its parent counts.
@@ -48,14 +47,12 @@ bool systemctl(std::vector<std::string> words, std::chrono::seconds limit) {
   words.insert(words.begin(), "systemctl");
   if (limit.count() > 0)
     words.insert(words.begin(), {"timeout", "--foreground", std::to_string(limit.count())});
-  std::vector<char*> arguments(words.size() + 1);
-  std::ranges::transform(words, arguments.begin(), [](std::string& one) { return one.data(); });
-  pid_t child = 0;
-  if (const int error =
-        ::posix_spawnp(&child, arguments[0], nullptr, nullptr, arguments.data(), environ))
+  try {
+    return exit_code_of(launch_process({.arguments = words, .inherits_signal_mask = true})) == 0;
+  } catch (const std::system_error& problem) {
     throw command_failed(exit_code::failed,
-                         "cannot run " + words.front() + ": " + std::strerror(error));
-  return exit_code_of(child) == 0;
+                         "cannot run " + words.front() + ": " + problem.code().message());
+  }
 }
 
 security_folder::owner service_user() {

@@ -8,8 +8,9 @@
 #include <poll.h>
 #include <sstream>
 #include <stdexcept>
-#include <sys/wait.h>
 #include <unistd.h>
+
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::program {
 
@@ -30,21 +31,6 @@ std::optional<std::uint64_t> start_of(pid_t pid) {
     rest >> field;
   std::uint64_t ticks = 0;
   return rest >> ticks ? std::optional{ticks} : std::nullopt;
-}
-
-[[noreturn]] void become(const std::vector<std::string>& arguments, const std::string& folder,
-                         const std::string& log, int output) {
-  const int errors = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-  const int input = ::open("/dev/null", O_RDONLY);
-  std::vector<char*> words;
-  for (const auto& word : arguments)
-    words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  const bool is_set = errors >= 0 && input >= 0 && ::dup2(input, 0) >= 0 && ::dup2(output, 1) >= 0
-                      && ::dup2(errors, 2) >= 0 && ::chdir(folder.c_str()) == 0;
-  // No signal that is meant for the terminal's processes reaches it.
-  if (is_set && ::setsid() >= 0) ::execv(words.front(), words.data());
-  ::_exit(127);
 }
 
 /// The first line that comes, without its end; what there is when no whole one comes in time.
@@ -71,16 +57,18 @@ background_process::started background_process::start(const std::vector<std::str
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0)
     throw std::runtime_error(std::string{"cannot start a process: "} + std::strerror(errno));
-  const auto pid = ::fork();
-  if (pid < 0)
-    throw std::runtime_error(std::string{"cannot start a process: "} + std::strerror(errno));
-  if (pid == 0) become(arguments, folder, log, ends[1]);
+  const auto pid = launch_process({.arguments = arguments,
+                                   .files = {"/dev/null", ends[1], log},
+                                   .folder = folder,
+                                   .group = child_group::new_session,
+                                   .inherits_signal_mask = true,
+                                   .fails_by_exit_code = true});
   ::close(ends[1]);
   started result{std::nullopt, read_line(ends[0], limit)};
   ::close(ends[0]);
   if (result.first_line.empty()) {
     ::kill(pid, SIGKILL);
-    ::waitpid(pid, nullptr, 0);
+    wait_for_child(pid);
   } else if (const auto when = start_of(pid)) {
     result.process = background_process{pid, *when};
   }

@@ -1,9 +1,7 @@
 #include "runtime/testing/scenario/real/process_tree.hpp"
 
-#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -13,29 +11,27 @@
 #include <system_error>
 #include <unistd.h>
 
+#include "runtime/system/process_launcher.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
 
-[[noreturn]] void execute(std::vector<std::string>& command) {
-  std::vector<char*> words;
-  words.reserve(command.size() + 1);
-  for (auto& word : command)
-    words.push_back(word.data());
-  words.push_back(nullptr);
-  sigset_t none;
-  sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  std::signal(SIGPIPE, SIG_DFL);
-  ::setpgid(0, 0); // a script that kills its process group must not reach the supervisor
-  ::dup2(::open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-  ::execvp(words.front(), words.data());
-  const auto why = std::generic_category().message(errno);
-  std::fprintf(stderr,
-               "cannot run '%s': %s. Write the program and each argument as one string of an "
-               "array, and ./ before a program beside the scenario file\n",
-               words.front(), why.c_str());
-  ::_exit(127);
+std::optional<pid_t> start_supervised(std::vector<std::string> command) {
+  // A script that kills its process group must not reach the supervisor.
+  const launch_options options{.arguments = std::move(command),
+                               .files = {"/dev/null"},
+                               .group = child_group::new_group,
+                               .default_signals = {SIGPIPE}};
+  try {
+    return launch_process(options);
+  } catch (const std::system_error& problem) {
+    std::fprintf(stderr,
+                 "cannot run '%s': %s. Write the program and each argument as one string of an "
+                 "array, and ./ before a program beside the scenario file\n",
+                 options.arguments.front().c_str(), problem.code().message().c_str());
+    return std::nullopt;
+  }
 }
 
 } // namespace
@@ -76,9 +72,8 @@ int supervise(std::vector<std::string> command) {
   ::sigprocmask(SIG_BLOCK, &awaited, nullptr);
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::prctl(PR_SET_PDEATHSIG, kill_all_signal);
-  const pid_t first = ::fork();
-  if (first < 0) throw std::system_error{errno, std::generic_category(), "cannot start a process"};
-  if (first == 0) execute(command);
+  const auto first = start_supervised(std::move(command));
+  if (!first) return cannot_execute_exit_code;
   int code = 0;
   for (bool kills = false;;) {
     const int signal = ::sigwaitinfo(&awaited, nullptr);
@@ -88,7 +83,7 @@ int supervise(std::vector<std::string> command) {
     int status = 0;
     pid_t ended = 0;
     while ((ended = ::waitpid(-1, &status, WNOHANG)) > 0)
-      if (ended == first) code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+      if (ended == first) code = shell_exit_code(status);
     if (ended < 0) return code;
   }
 }

@@ -1,50 +1,24 @@
 #include "runtime/testing/scenario/real/story_process.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
 #include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
 
+#include "runtime/system/process_launcher.hpp"
+
 namespace cafmq::scenario {
 
 namespace {
 
-[[noreturn]] void fail() {
-  throw std::system_error{errno, std::generic_category(), "a process cannot be started"};
+[[noreturn]] void fail(int problem) {
+  throw std::system_error{problem, std::generic_category(), "a process cannot be started"};
 }
-
-/// What a child does before it becomes the program: only what is allowed after a fork of a program
-/// with threads.
-struct birth {
-  std::vector<char*> words;
-  const char* folder;
-  const char* output;
-  const char* errors;
-  int input;
-  pid_t parent;
-  std::vector<char*> variables{};
-
-  [[noreturn]] void become() const {
-    sigset_t none;
-    sigemptyset(&none);
-    ::signal(SIGHUP, SIG_DFL); // nohup ignores it
-    const int out = ::open(output, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    const int err = ::open(errors, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    const bool is_set = ::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == parent
-                        && ::setpgid(0, 0) == 0 && ::sigprocmask(SIG_SETMASK, &none, nullptr) == 0
-                        && ::dup2(input, 0) >= 0 && ::dup2(out, 1) >= 0 && ::dup2(err, 2) >= 0
-                        && ::chdir(folder) == 0;
-    if (is_set) ::execve(words.front(), words.data(), variables.data());
-    ::_exit(127);
-  }
-};
 
 } // namespace
 
@@ -52,27 +26,23 @@ story_process::story_process(const std::vector<std::string>& arguments, const st
                              const process_files& files,
                              const std::vector<std::string>& environment) {
   int pipe[2];
-  if (::pipe2(pipe, O_CLOEXEC) != 0) fail();
-  birth child{{}, folder.c_str(), files.output.c_str(), files.errors.c_str(), pipe[0], ::getpid()};
-  for (const auto& word : arguments)
-    child.words.push_back(const_cast<char*>(word.c_str()));
-  child.words.push_back(nullptr);
-  for (char** inherited = environ; *inherited != nullptr; ++inherited) {
-    const std::string_view text = *inherited, name = text.substr(0, text.find('=') + 1);
-    if (std::ranges::none_of(environment, [&](const auto& own) { return own.starts_with(name); }))
-      child.variables.push_back(*inherited);
+  if (::pipe2(pipe, O_CLOEXEC) != 0) fail(errno);
+  try {
+    pid_ = launch_process({.arguments = arguments,
+                           .environment = environment,
+                           .files = {pipe[0], files.output, files.errors},
+                           .folder = folder,
+                           .group = child_group::new_group,
+                           .default_signals = {SIGHUP}, // nohup ignores it
+                           .dies_with_parent = true,
+                           .fails_by_exit_code = true});
+  } catch (const std::system_error& problem) {
+    ::close(pipe[0]);
+    ::close(pipe[1]);
+    fail(problem.code().value());
   }
-  for (const auto& variable : environment)
-    child.variables.push_back(const_cast<char*>(variable.c_str()));
-  child.variables.push_back(nullptr);
-  pid_ = ::fork();
-  if (pid_ == 0) child.become();
   ::close(pipe[0]);
   input_ = pipe[1];
-  if (pid_ < 0) {
-    ::close(input_);
-    fail();
-  }
   ::fcntl(input_, F_SETFL, O_NONBLOCK);
   ended_ = static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0));
 }
@@ -104,9 +74,7 @@ std::string story_process::ending() const {
   return "with exit code " + std::to_string(WEXITSTATUS(status_));
 }
 
-int story_process::exit_code() const {
-  return WIFSIGNALED(status_) ? 128 + WTERMSIG(status_) : WEXITSTATUS(status_);
-}
+int story_process::exit_code() const { return shell_exit_code(status_); }
 
 void story_process::signal(int number) const {
   if (!has_ended_) ::kill(pid_, number);
