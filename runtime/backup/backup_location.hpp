@@ -8,8 +8,9 @@
 
 namespace cafmq::backup {
 
-/// Where backups are kept: objects named `FOLDER/NAME`. Several threads may call `put` and `get` at
-/// once. Errors: io_error; not_supported, if an object is archived.
+/// A folder or a bucket with objects named `FOLDER/NAME`: backups, or a tier. Calls block. Several
+/// threads may list, read, write and remove at once, except with `list_readable`. Errors: io_error;
+/// not_supported, if an object is archived.
 class backup_location {
 public:
   using object_visitor = std::function<void(const std::string& object, std::int64_t bytes)>;
@@ -36,10 +37,16 @@ public:
   /// than `bytes_max`, `out` gets at least one byte more.
   virtual caf::expected<bool> get(const std::string& object, std::int64_t bytes_max,
                                   std::string& out) = 0;
+  /// As `get`, for exactly this range. Error: also store_corrupt, if the object is shorter. Pre:
+  /// `bytes` is positive.
+  virtual caf::expected<bool> get_range(const std::string& object, std::size_t at,
+                                        std::size_t bytes, std::string& out) = 0;
   /// A missing object is not an error.
   virtual caf::expected<void> remove(const std::string& object) = 0;
   /// All changes so far survive a power failure.
   virtual caf::expected<void> sync() { return caf::unit; }
+  /// Lets current and later calls fail early, where that is possible.
+  virtual void cancel() {}
 };
 
 } // namespace cafmq::backup

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <thread>
 
 #include "actors/support/log.hpp"
 #include "messages/errors.hpp"
+#include "runtime/backup/curl_transport.hpp"
 #include "runtime/backup/xml_tree.hpp"
+#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::backup {
 
@@ -16,6 +19,17 @@ namespace {
 constexpr std::size_t page_bytes_max = 4UL * 1024 * 1024;
 
 } // namespace
+
+caf::expected<std::shared_ptr<backup_location>> s3_location::open(const s3_settings& settings) {
+  const auto is_cancelled = std::make_shared<std::atomic<bool>>(false);
+  auto send = make_curl_transport(settings.ca_bundle, [=] { return is_cancelled->load(); });
+  if (!send) return send.error();
+  const auto pause = [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); };
+  auto opened =
+    std::make_shared<s3_location>(settings, s3_ports{std::move(*send), pause, system_wall_clock()});
+  opened->is_cancelled_ = is_cancelled;
+  return std::shared_ptr<backup_location>{std::move(opened)};
+}
 
 caf::error s3_location::failure(const char* verb, const std::string& object,
                                 const caf::error& why) const {

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -13,11 +14,13 @@ namespace cafmq::backup {
 
 struct xml_element;
 
-/// Backups in an S3 bucket. Each object is one PUT, so a broken upload leaves nothing behind.
+/// Objects in an S3 bucket. Each object is one PUT, so a broken upload leaves nothing behind.
 class s3_location : public backup_location {
 public:
   s3_location(const s3_settings& settings, s3_ports ports)
       : name_(settings.name), prefix_(settings.prefix), client_(settings, std::move(ports)) {}
+  /// With the real network and clock. It contacts no server yet. Error: io_error, without libcurl.
+  static caf::expected<std::shared_ptr<backup_location>> open(const s3_settings& settings);
 
   std::string description() const override { return name_; }
   bool may_list_late() const override { return true; }
@@ -28,9 +31,9 @@ public:
   caf::expected<bool> get(const std::string& object, std::int64_t bytes_max,
                           std::string& out) override;
   caf::expected<void> remove(const std::string& object) override;
-  /// As `get`, for exactly this range. Pre: `bytes` is positive.
   caf::expected<bool> get_range(const std::string& object, std::size_t at, std::size_t bytes,
-                                std::string& out);
+                                std::string& out) override;
+  void cancel() override { *is_cancelled_ = true; }
 
 private:
   /// `verb` and `object` are for errors.
@@ -46,6 +49,8 @@ private:
   std::string name_;
   std::string prefix_;
   s3_client client_;
+  /// Shared with the transport.
+  std::shared_ptr<std::atomic<bool>> is_cancelled_ = std::make_shared<std::atomic<bool>>(false);
   std::atomic<bool> has_seen_versions_{false};
   std::set<std::string> found_readable_; ///< of the objects whose class does not tell
 };

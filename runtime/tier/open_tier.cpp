@@ -1,13 +1,16 @@
 #include "runtime/tier/open_tier.hpp"
 
-#include "runtime/tier/folder_backend.hpp"
-#include "runtime/tier/s3_backend.hpp"
+#include <filesystem>
+
+#include "runtime/backup/folder_location.hpp"
+#include "runtime/backup/s3_location.hpp"
 
 namespace cafmq {
 
 namespace {
 
-caf::expected<std::shared_ptr<tier_backend>> backend_of(const broker_config& config, tier_use use) {
+caf::expected<std::shared_ptr<backup::backup_location>> backend_of(const broker_config& config,
+                                                                   tier_use use) {
   const auto& place = config.store.tiered_store_file_path;
   const auto& store_root = config.store.store_path_root_dir;
   const auto own = config.broker_cluster_name + "/" + config.broker_name;
@@ -16,12 +19,23 @@ caf::expected<std::shared_ptr<tier_backend>> backend_of(const broker_config& con
   if (place.find("://") != std::string::npos) {
     const auto settings = resolve_s3_tier(place, own, backup::process_variable);
     if (!settings) return settings.error();
-    return make_s3_backend(*settings);
+    return backup::s3_location::open(*settings);
   }
-  return make_folder_backend(place + "/" + own);
+  const auto root = std::filesystem::path{place + "/" + own}.lexically_normal();
+  return std::shared_ptr<backup::backup_location>{
+    std::make_shared<backup::folder_location>(root.string(), backup::folder_use::tier)};
 }
 
 } // namespace
+
+caf::expected<backup::s3_settings> resolve_s3_tier(std::string_view url, const std::string& folder,
+                                                   const backup::environment& variable) {
+  const auto parsed = parse_tier_url(url);
+  if (!parsed) return parsed.error();
+  auto settings = backup::resolve_s3(parsed->place + "/" + folder, parsed->options, variable);
+  if (settings) settings->attempts_max = 2; // the broker repeats what has failed
+  return settings;
+}
 
 caf::expected<std::shared_ptr<threaded_object_store>> open_tier(const broker_config& config,
                                                                 tier_use use) {

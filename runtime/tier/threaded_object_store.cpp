@@ -110,7 +110,7 @@ constexpr std::size_t tier_writers_max = 4;
 
 } // namespace
 
-threaded_object_store::threaded_object_store(std::shared_ptr<tier_backend> backend)
+threaded_object_store::threaded_object_store(std::shared_ptr<backup::backup_location> backend)
     : backend_(std::move(backend)), readers_(std::make_shared<pool>(tier_readers_max)),
       writers_(std::make_shared<pool>(tier_writers_max)) {}
 
@@ -132,7 +132,10 @@ void threaded_object_store::get(std::string name, std::int64_t at, std::int64_t 
   readers_->submit(std::move(done), [=, from = backend_]() -> caf::expected<byte_block> {
     std::string part;
     part.reserve(static_cast<std::size_t>(std::max<std::int64_t>(bytes, 0)));
-    const auto found = from->get(name, at, bytes, part);
+    const auto found =
+      from->get_range(name, static_cast<std::size_t>(at), static_cast<std::size_t>(bytes), part);
+    if (!found && code_of(found.error()) != errc::store_corrupt)
+      return make_error(errc::io_error, sentence(found.error()));
     if (!found) return found.error();
     if (!*found) return make_error(errc::message_not_found, "the tier has no object " + name);
     const auto* begin = reinterpret_cast<const std::uint8_t*>(part.data());
@@ -141,7 +144,15 @@ void threaded_object_store::get(std::string name, std::int64_t at, std::int64_t 
 }
 
 void threaded_object_store::list(std::string folder, callback<std::vector<listed_object>> done) {
-  writers_->submit(std::move(done), [=, in = backend_] { return in->list(folder); });
+  writers_->submit(std::move(done),
+                   [=, in = backend_]() -> caf::expected<std::vector<listed_object>> {
+                     std::vector<listed_object> found;
+                     const auto add = [&](const std::string& name, std::int64_t bytes) {
+                       found.push_back({name, bytes});
+                     };
+                     if (const auto listed = in->list(folder, add); !listed) return listed.error();
+                     return found;
+                   });
 }
 
 void threaded_object_store::remove(std::string name, callback<void> done) {
@@ -149,7 +160,7 @@ void threaded_object_store::remove(std::string name, callback<void> done) {
 }
 
 void threaded_object_store::prepare(const callback<void>& done) {
-  writers_->submit(done, [in = backend_] { return in->prepare(); });
+  writers_->submit(done, [in = backend_] { return in->begin_writing(); });
 }
 
 } // namespace cafmq

@@ -2,14 +2,15 @@
 
 #include <memory>
 
-#include "runtime/tier/tier_backend.hpp"
+#include "actors/broker/store/tier/object_store.hpp"
+#include "runtime/backup/backup_location.hpp"
 
 namespace cafmq {
 
 /// Runs the calls of a backend on threads, which start on demand. Reads have their own.
 class threaded_object_store : public object_store {
 public:
-  explicit threaded_object_store(std::shared_ptr<tier_backend> backend);
+  explicit threaded_object_store(std::shared_ptr<backup::backup_location> backend);
   threaded_object_store(const threaded_object_store&) = delete;
   ~threaded_object_store() override;
 
@@ -27,7 +28,7 @@ public:
 private:
   class pool;
 
-  std::shared_ptr<tier_backend> backend_;
+  std::shared_ptr<backup::backup_location> backend_;
   std::shared_ptr<pool> readers_;
   std::shared_ptr<pool> writers_;
 };

@@ -15,7 +15,6 @@
 #include "messages/errors.hpp"
 #include "runtime/backup/backup_creation.hpp"
 #include "runtime/backup/backup_restoring.hpp"
-#include "runtime/backup/curl_transport.hpp"
 #include "runtime/backup/folder_location.hpp"
 #include "runtime/backup/s3_location.hpp"
 #include "runtime/backup/store_snapshot.hpp"
@@ -58,16 +57,13 @@ T checked(caf::expected<T> outcome, const std::string& context = {}) {
                        context + printable_line(sentence(outcome.error())));
 }
 
-std::unique_ptr<backup::backup_location> open_location(const backup_options& options) {
+std::shared_ptr<backup::backup_location> open_location(const backup_options& options) {
   if (options.location.empty()) throw command_failed(exit_code::wrong_use, "LOCATION is empty");
   if (options.location.find("://") == std::string::npos)
-    return std::make_unique<backup::folder_location>(options.location);
+    return std::make_shared<backup::folder_location>(options.location);
   auto settings =
     checked(backup::resolve_s3(options.location, options.s3, backup::process_variable));
-  const auto pause = [](std::chrono::milliseconds time) { std::this_thread::sleep_for(time); };
-  return std::make_unique<backup::s3_location>(
-    settings, backup::s3_ports{checked(backup::make_curl_transport(settings.ca_bundle)), pause,
-                               system_wall_clock()});
+  return checked(backup::s3_location::open(settings));
 }
 
 /// --store replaces the folder of the configuration file.

@@ -5,7 +5,6 @@
 #include <future>
 
 #include "runtime/tier/open_tier.hpp"
-#include "runtime/tier/s3_backend.hpp"
 #include "support/child_process.hpp"
 
 namespace open_tier_test {
@@ -36,8 +35,9 @@ struct folder_tier {
   auto get(std::int64_t at) const {
     return awaited<byte_block>([&](const auto& done) { tier->get("a/b", at, 2, done); });
   }
-  auto list() const {
-    return awaited<tier_backend::listing>([&](const auto& done) { tier->list("a", done); });
+  auto list(const char* folder = "a") const {
+    return awaited<std::vector<object_store::listed_object>>(
+      [&](const auto& done) { tier->list(folder, done); });
   }
   auto remove() const {
     return awaited<void>([&](const auto& done) { tier->remove("a/b", done); });
@@ -54,6 +54,7 @@ TEST_CASE_FIXTURE(folder_tier, "open_tier: a folder stores, lists and removes ob
   CHECK(get(1).value().view() == "yz");
   CHECK(code_of(get(2).error()) == errc::store_corrupt);
   CHECK(list().value().at(0).name == "a/b");
+  CHECK(list("").value().at(0).name == "a/b");
   CHECK(list().value().at(0).bytes == 3);
   CHECK(remove());
   CHECK(code_of(get(0).error()) == errc::message_not_found);
