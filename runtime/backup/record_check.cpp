@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/sealed/retained_log.hpp"
 #include "messages/codec/record.hpp"
 
@@ -17,10 +18,6 @@ std::span<const std::uint8_t> raw_bytes(const std::string& text) {
   return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
 }
 
-bool is_intact_at(const checked_record& found, std::int64_t position) {
-  return found.kind == record_kind::valid && found.record.position.value == position;
-}
-
 /// What nothing intact follows is an unfinished write.
 caf::expected<bool> is_followed(const snapshot_file& file, std::int64_t begin, std::int64_t at) {
   std::string window;
@@ -28,8 +25,8 @@ caf::expected<bool> is_followed(const snapshot_file& file, std::int64_t begin, s
       !read)
     return read.error();
   for (std::size_t next = 1; next < window.size(); ++next)
-    if (is_intact_at(check_record(raw_bytes(window).subspan(next)),
-                     begin + at + static_cast<std::int64_t>(next)))
+    if (is_record_at(check_record(raw_bytes(window).subspan(next)),
+                     {begin + at + static_cast<std::int64_t>(next)}))
       return true;
   return false;
 }
@@ -43,7 +40,7 @@ found_position check_segment(const snapshot_file& file, std::int64_t begin, bool
       return read.error();
     auto rest = raw_bytes(window);
     auto found = check_record(rest, body_check::crc);
-    for (; is_intact_at(found, begin + at); found = check_record(rest, body_check::crc)) {
+    for (; is_record_at(found, {begin + at}); found = check_record(rest, body_check::crc)) {
       rest = rest.subspan(static_cast<std::size_t>(found.size));
       at += found.size;
     }
@@ -68,8 +65,7 @@ found_position check_retained(const snapshot_file& file, std::int64_t begin) {
   const auto retained = retained_file::view(raw_bytes(text));
   if (!retained) return std::optional{log_position{begin}};
   for (std::int64_t rank = 0; rank < retained->count(); ++rank)
-    if (const auto one = retained->in_log_order(rank);
-        !is_intact_at(check_record(one.bytes, body_check::crc), one.unit.position.value))
+    if (const auto one = retained->in_log_order(rank); !is_intact_at(one.bytes, one.unit.position))
       return std::optional{one.unit.position};
   return std::optional<log_position>{};
 }

@@ -124,7 +124,7 @@ public:
       : file_bytes_(file_bytes), read_time_(read_time) {}
 
   /// `time`: a multiple of `timer_slot_ms`.
-  void add(const inspection::queue_unit& unit, wall_time_ms time, bool rolls) {
+  void add(const queue_unit& unit, wall_time_ms time, bool rolls) {
     if (const auto left = file_bytes_ - std::ssize(log_) % file_bytes_;
         left < timer_unit_bytes + timer_blank_bytes) {
       auto blank = big_endian_bytes(static_cast<std::int32_t>(left), std::int64_t{0}, blank_magic);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "actors/broker/store/indexes/dispatch.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "runtime/storage/log_cursor.hpp"
@@ -15,11 +16,6 @@ constexpr std::int64_t progress_step_bytes = 16 << 20;
 
 std::string queue_name(std::string_view topic, queue_id queue) {
   return "queue " + std::to_string(queue.value) + " of topic " + std::string{topic};
-}
-
-bool enters_queue(const record_view& record) {
-  auto type = record.transaction_type();
-  return type != sys_flag::transaction_prepared && type != sys_flag::transaction_rollback;
 }
 
 } // namespace
@@ -70,7 +66,7 @@ void log_check::report_damage(const log_gap& gap) {
                                 + queue_name(framed.record.topic, framed.record.queue)
                             : std::to_string(gap.bytes()) + " bytes")
                 + "; `cafmq store repair` repairs the log");
-  if (has_name && enters_queue(framed.record))
+  if (has_name && takes_offset(framed.record))
     track_of(framed.record).next = framed.record.offset + 1;
 }
 
@@ -95,7 +91,7 @@ void log_check::check_record_in_place(const record_view& record, log_position at
                  + " ms: the clock went back; later ones are not reported");
   }
   newest_ = std::max(newest_, record.store_timestamp);
-  if (!enters_queue(record) || store_->deletions().covers(record.topic, at)) return;
+  if (!takes_offset(record) || store_->deletions().covers(record.topic, at)) return;
   auto& track = track_of(record);
   check_order(record, at, track);
   check_unit(record, track);
@@ -132,7 +128,7 @@ void log_check::check_order(const record_view& record, log_position at, queue_tr
 }
 
 void log_check::check_unit(const record_view& record, queue_track& track) {
-  if (track.units != nullptr && unit_at(*track.units, record.offset).written()) {
+  if (track.units != nullptr && unit_format::is_valid(unit_at(*track.units, record.offset))) {
     if (track.missing > 0)
       found_->fault(queue_name(record.topic, record.queue) + " has no entries for its "
                     + std::to_string(track.missing) + " messages from offset "

@@ -1,5 +1,7 @@
 #include "runtime/storage/log_cursor.hpp"
 
+#include "actors/broker/store/log/record_verification.hpp"
+
 namespace cafmq::inspection {
 
 readable_log source_of(const file_run& log) {
@@ -14,9 +16,7 @@ log_step log_cursor::next() {
   if (ended_) return {record_kind::invalid, at, at, 0, {}};
   auto bytes = log_->from(at.value);
   auto found = check_record(bytes, check_);
-  if (found.kind == record_kind::valid
-      && is_torn(found.record, bytes.subspan(static_cast<std::size_t>(found.size))))
-    found = {};
+  if (found.kind == record_kind::valid && has_torn_end(found, bytes)) found = {};
   if (found.kind == record_kind::valid) {
     next_ = at + found.size;
     newest_ = found.record.store_timestamp;

@@ -74,7 +74,7 @@ void check_queue(const stopped_store& store, const std::vector<log_gap>& lost,
     if (is_lost_message(lost, unit.position)) continue;
     if (auto wrong = contradiction(store.log(), queue, offset, unit))
       faults.add("entry " + std::to_string(offset.value) + " of " + name + ", in "
-                 + units.place(offset.value * queue_unit::bytes) + ", " + *wrong);
+                 + units.place(offset.value * queue_unit_bytes) + ", " + *wrong);
   }
   if (beyond > 0)
     found.unfinished(name + " has " + std::to_string(beyond)

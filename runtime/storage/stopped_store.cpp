@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "messages/codec/big_endian.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::inspection {
@@ -189,7 +188,7 @@ void stopped_store::open_queues(const on_fault& fault) {
           || std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc{})
         continue; // RocketMQ skips these, too
       auto run = open_run(queue.path().string(), fault);
-      if (!run.empty() && run.file_bytes() % queue_unit::bytes != 0)
+      if (!run.empty() && run.file_bytes() % queue_unit_bytes != 0)
         fault("the files of " + queue.path().string() + " have " + std::to_string(run.file_bytes())
               + " bytes, which is not a multiple of 20, the size of an entry");
       else
@@ -218,21 +217,19 @@ std::string stopped_store::content(const std::string& name) const {
 }
 
 queue_unit unit_at(const file_run& queue, queue_offset offset) {
-  queue_unit unit{{-1}, 0, 0};
-  auto bytes = queue.from(offset.value * queue_unit::bytes);
-  if (bytes.empty()) return unit;
-  unit.position = {load_big_endian<std::int64_t>(bytes.data())};
-  unit.size = load_big_endian<std::int32_t>(bytes.data() + 8);
-  unit.tags_code = load_big_endian<std::int64_t>(bytes.data() + 12);
-  return unit;
+  const auto bytes = queue.from(offset.value * queue_unit_bytes);
+  return bytes.empty() ? queue_unit{{-1}, 0, 0} : unit_format::decode(bytes.data());
 }
 
 unit_range written_units(const file_run& queue) {
-  queue_offset first{queue.begin() / queue_unit::bytes};
-  while (unit_at(queue, first).filler())
+  queue_offset first{queue.begin() / queue_unit_bytes};
+  const auto is_filler = [](const queue_unit& unit) {
+    return unit.position.value == 0 && unit.size == pre_blank_size;
+  };
+  while (is_filler(unit_at(queue, first)))
     first = first + 1;
   auto end = first;
-  while (unit_at(queue, end).written())
+  while (unit_format::is_valid(unit_at(queue, end)))
     end = end + 1;
   return {first, end};
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/store/indexes/queue_unit_format.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/ids.hpp"
 #include "messages/message.hpp"
@@ -102,22 +103,7 @@ private:
   bool ended_in_order_ = true;
 };
 
-/// One entry of a consume queue, 20 bytes: log position 8, record size 4, tags code 8
-/// (RocketMQ: ConsumeQueue.java).
-struct queue_unit {
-  static constexpr std::int64_t bytes = 20;
-  /// The size in units that only fill a first file before the queue's first offset.
-  static constexpr std::int32_t filler_size = 0x7FFFFFFF;
-
-  log_position position;
-  std::int32_t size = 0;
-  std::int64_t tags_code = 0;
-
-  bool written() const { return position.value >= 0 && size > 0; }
-  bool filler() const { return position.value == 0 && size == filler_size; }
-};
-
-/// The unit of `offset`; one that is not `written()` where there is none.
+/// The unit of `offset`; an invalid one where there is none.
 queue_unit unit_at(const file_run& queue, queue_offset offset);
 
 /// The offsets whose units are written: from the first file's first unit that is no filler up to

@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
@@ -51,8 +52,7 @@ bool has_replaced_message(const store_contents& contents, log_position from) {
     if (gap.begin < from) return false;
     const auto bytes = contents.log.written(gap.begin);
     const auto checked = check_record(bytes, body_check::crc);
-    return checked.kind == record_kind::valid && checked.record.position == gap.begin
-           && !is_torn(checked.record, bytes.subspan(static_cast<std::size_t>(checked.size)));
+    return is_record_at(checked, gap.begin) && !has_torn_end(checked, bytes);
   });
 }
 
@@ -341,8 +341,8 @@ caf::expected<void> message_store::append_piece(const log_piece& piece, wall_tim
       if (auto closed = writer_.close_segment(); !closed) return fail_writing(closed.error());
       return caf::unit;
     }
-    const bool fits = checked.kind == record_kind::valid && checked.record.position == writer_.end()
-                      && (left == 0 || writer_.has_room(checked.size));
+    const bool fits =
+      is_record_at(checked, writer_.end()) && (left == 0 || writer_.has_room(checked.size));
     // A master of an earlier release does not verify more than the body.
     if (const auto framed =
           checked.kind == record_kind::invalid ? check_record(bytes) : checked_record{};

@@ -6,6 +6,7 @@
 #include "actors/broker/store/latest_values.hpp"
 #include "actors/broker/store/light/light_reader.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/pull_reading.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
@@ -199,7 +200,7 @@ find_latest(const store_contents& contents, const query_messages& query,
 caf::expected<found_messages> read_written(const store_contents& contents, log_position position) {
   const auto reading = read_bytes(contents, position);
   const auto checked = check_record(reading.bytes);
-  const bool is_there = checked.kind == record_kind::valid && checked.record.position == position;
+  const bool is_there = is_record_at(checked, position);
   if (contents.damage.covers(position)
       || (is_there && check_record(reading.bytes, body_check::crc).kind != record_kind::valid))
     return corrupt_message(position);
@@ -288,7 +289,7 @@ caf::expected<found_messages> store_view::view_message(log_position position,
                             without_checksums({record->data(), record->data() + record->size()})};
   }
   const auto checked = check_record(reading.bytes);
-  if (checked.kind != record_kind::valid || checked.record.position != position) return missing;
+  if (!is_record_at(checked, position)) return missing;
   const auto indexed = is_indexed(*contents_, checked.record);
   if (!indexed) return indexed.error();
   if (!*indexed) return missing;

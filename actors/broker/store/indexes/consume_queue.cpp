@@ -4,30 +4,20 @@
 #include <array>
 #include <cassert>
 
-#include "messages/codec/big_endian.hpp"
+#include "actors/broker/store/indexes/queue_unit_format.hpp"
 
 namespace cafmq {
 
 namespace {
 
-void encode(std::uint8_t* to, const queue_unit& unit) {
-  store_big_endian(to, unit.position.value);
-  store_big_endian(to + 8, unit.size);
-  store_big_endian(to + 12, unit.tags_code);
-}
-
-queue_unit decode(const std::uint8_t* from) {
-  return {{load_big_endian<std::int64_t>(from)},
-          load_big_endian<std::int32_t>(from + 8),
-          load_big_endian<std::int64_t>(from + 12)};
-}
+using unit_format::decode;
+using unit_format::encode;
+using unit_format::is_valid;
 
 /// Written units that stay in memory while their queue is busy.
 constexpr std::int64_t recent_units = 4096;
 constexpr std::int64_t bytes_between_marks = 1024 * 1024;
 constexpr std::size_t marks_max = recent_log_bytes / bytes_between_marks + 1;
-
-bool is_valid(const queue_unit& unit) { return unit.position.value >= 0 && unit.size > 0; }
 
 } // namespace
 

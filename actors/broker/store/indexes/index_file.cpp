@@ -106,12 +106,13 @@ caf::expected<std::uint32_t> index_file::read_crc(const checked_range& range) co
 caf::expected<void> index_file::load_header() {
   std::array<std::uint8_t, header_bytes> bytes;
   if (auto done = file_->read(0, bytes); !done) return done.error();
-  begin_time_ = load_big_endian<std::int64_t>(bytes.data());
-  end_time_ = load_big_endian<std::int64_t>(bytes.data() + 8);
-  begin_position_ = load_big_endian<std::int64_t>(bytes.data() + 16);
-  end_position_ = load_big_endian<std::int64_t>(bytes.data() + 24);
-  used_slots_ = load_big_endian<std::int32_t>(bytes.data() + 32);
-  count_ = std::clamp(load_big_endian<std::int32_t>(bytes.data() + 36), 1, config_.entries);
+  const auto stored = index_format::decode_header(bytes.data());
+  begin_time_ = stored.begin_time;
+  end_time_ = stored.end_time;
+  begin_position_ = stored.begin_position;
+  end_position_ = stored.end_position;
+  used_slots_ = stored.used_slots;
+  count_ = std::clamp(stored.count, 1, config_.entries);
   written_ = count_;
   checksums_ = {};
   return caf::unit;

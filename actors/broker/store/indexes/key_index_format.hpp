@@ -35,6 +35,21 @@ inline std::int32_t slot_of(const key_index_config& config, std::int32_t hash) {
   return (hash & INT32_MAX) % config.slots;
 }
 
+struct file_header {
+  wall_time_ms begin_time = 0;
+  wall_time_ms end_time = 0;
+  std::int64_t begin_position = 0;
+  std::int64_t end_position = 0;
+  std::int32_t used_slots = 0;
+  std::int32_t count = 0; ///< the number of the next entry; 0 in a new file
+};
+
+inline file_header decode_header(const std::uint8_t* from) {
+  return {load_big_endian<std::int64_t>(from),      load_big_endian<std::int64_t>(from + 8),
+          load_big_endian<std::int64_t>(from + 16), load_big_endian<std::int64_t>(from + 24),
+          load_big_endian<std::int32_t>(from + 32), load_big_endian<std::int32_t>(from + 36)};
+}
+
 inline index_chain::entry decode_entry(const std::uint8_t* from) {
   return {load_big_endian<std::int32_t>(from), load_big_endian<std::int64_t>(from + 4),
           load_big_endian<std::int32_t>(from + seconds_in_entry),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/broker/store/integrity/store_integrity.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
 #include "messages/codec/big_endian.hpp"
 
@@ -84,7 +85,7 @@ std::int64_t verify_retained(const store_contents& contents, log_position begin,
       const auto [offset, unit, stored] = (*file)->in_log_order(rank);
       if (unit.position >= end) break;
       const auto one = check_record(stored, body_check::crc);
-      if (one.kind != record_kind::valid || one.record.position != unit.position)
+      if (!is_record_at(one, unit.position))
         contents.integrity->retained_damage.add({unit.position, unit.position + unit.size});
       bytes += unit.size;
     }
@@ -106,8 +107,8 @@ caf::expected<log_position> heal_retained(const store_contents& contents, log_po
   if (!current || current->rank_of(at) == current->count()) return unknown;
   const auto old = current->in_log_order(current->rank_of(at));
   const auto given = check_record(record, body_check::crc);
-  if (old.unit.position != at || given.kind != record_kind::valid || given.record.position != at
-      || given.size != old.unit.size || given.record.offset != old.offset)
+  if (old.unit.position != at || !is_record_at(given, at) || given.size != old.unit.size
+      || given.record.offset != old.offset)
     return make_error(errc::message_illegal,
                       "these bytes are not the retained record at log position "
                         + std::to_string(at.value));

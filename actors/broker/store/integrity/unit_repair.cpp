@@ -6,6 +6,7 @@
 #include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/codec/record_checksum.hpp"
 
@@ -24,7 +25,7 @@ public:
   bool look_at(log_position position) {
     const auto found = read_bytes(contents_, position);
     const auto framed = check_record(found.bytes);
-    if (framed.kind != record_kind::valid || framed.record.position != position) return false;
+    if (!is_record_at(framed, position)) return false;
     const auto& record = framed.record;
     if (!matches_checksum(found.bytes, record)) {
       if (framed.size == stored_.size) note_damage(contents_, {position, position + framed.size});
@@ -93,8 +94,7 @@ private:
       const auto position = units->front().position;
       const auto found = read_bytes(contents_, position);
       const auto one = check_record(found.bytes, body_check::header);
-      if (one.kind == record_kind::valid && one.record.position == position
-          && is_wanted(one.record, offset))
+      if (is_record_at(one, position) && is_wanted(one.record, offset))
         return std::max(begin, position + one.size);
     }
     return begin;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/properties.hpp"
 
@@ -257,7 +258,7 @@ caf::expected<void> light_queues::reindex(log_position from) {
                             log.capacity(), log.segment_bytes()};
   for (bool can_write = true; from < end_;) {
     const auto checked = check_record(log.written(from), body_check::header);
-    if (checked.kind == record_kind::valid && checked.record.position == from) {
+    if (is_record_at(checked, from)) {
       for (const auto& entry : light_entries_of(checked.record))
         append(entry);
       mark(light_marker_of(checked.record));

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/log/unit_record.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
@@ -16,11 +17,6 @@ namespace {
 /// Names the further queues that a record stands in, at other offsets than its own.
 constexpr std::string_view multi_dispatch = "INNER_MULTI_DISPATCH";
 constexpr std::size_t magic_bytes = 4;
-
-bool is_record_at(std::span<const std::uint8_t> bytes, log_position at) {
-  const auto checked = check_record(bytes, body_check::crc);
-  return checked.kind == record_kind::valid && checked.record.position == at;
-}
 
 /// Where the body ends by the header of a record at `at`, whatever follows the header. nullopt:
 /// `bytes` do not begin with one.
@@ -87,7 +83,7 @@ public:
   /// Behind a record whose frame is sound, the next one begins where the first one's size says.
   std::optional<log_position> behind_frame(log_position at) const {
     const auto framed = check_record(log_.written(at));
-    if (framed.kind != record_kind::valid || framed.record.position != at) return std::nullopt;
+    if (!is_record_at(framed, at)) return std::nullopt;
     const auto next = at + framed.size;
     const bool is_blank = check_record(log_.written(next)).kind == record_kind::blank;
     return is_sound(is_blank ? log_.next_segment(next) : next) ? std::optional{next} : std::nullopt;
@@ -120,8 +116,7 @@ private:
   bool is_sound(log_position at) const { return is_sound(log_.written(at), at); }
   bool is_sound(std::span<const std::uint8_t> bytes, log_position at) const {
     const auto checked = check_record(bytes, body_check::crc);
-    return checked.kind == record_kind::valid && checked.record.position == at
-           && checked.record.store_timestamp + clock_error_max >= newest_;
+    return is_record_at(checked, at) && checked.record.store_timestamp + clock_error_max >= newest_;
   }
 
   /// The first sound record in `bytes`, which stand at `from`.
@@ -197,11 +192,10 @@ bool is_record_of(const queue_unit& unit, const local_queue& queue, queue_offset
 bool is_damaged_record(const queue_unit& unit, std::span<const std::uint8_t> bytes) {
   if (unit.size <= 0 || bytes.size() < static_cast<std::size_t>(unit.size)) return false;
   const auto framed = check_record(bytes);
-  if (framed.kind == record_kind::valid && framed.record.position == unit.position)
-    return !is_record_at(bytes, unit.position);
+  if (is_record_at(framed, unit.position)) return !is_intact_at(bytes, unit.position);
   const auto behind = bytes.subspan(static_cast<std::size_t>(unit.size));
   return check_record(behind).kind == record_kind::blank
-         || is_record_at(behind, unit.position + unit.size);
+         || is_intact_at(behind, unit.position + unit.size);
 }
 
 } // namespace cafmq

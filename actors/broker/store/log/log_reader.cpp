@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 
+#include "actors/broker/store/log/record_verification.hpp"
 #include "messages/codec/crc32.hpp"
 #include "messages/codec/record.hpp"
 
@@ -48,7 +49,7 @@ std::size_t sound_part(const store_contents& contents, std::span<const std::uint
     const auto at = from + static_cast<std::int64_t>(size);
     if (contents.damage.covers(at)) break;
     const auto checked = check_record(bytes.subspan(size), body_check::crc);
-    if (checked.kind != record_kind::valid || checked.record.position != at) break;
+    if (!is_record_at(checked, at)) break;
     if (size > 0 && static_cast<std::int64_t>(size) + checked.size > bytes_max) break;
     size += static_cast<std::size_t>(checked.size);
   }
@@ -122,16 +123,14 @@ std::int32_t sound_before(const store_contents& contents, log_position end, std:
       if (!is_plain || !is_blank_at(contents, checked, at)) return 0;
       break;
     }
-    const bool is_sound = checked.kind == record_kind::valid && checked.record.position == at
-                          && !contents.damage.covers(at);
+    const bool is_sound = is_record_at(checked, at) && !contents.damage.covers(at);
     if (is_sound) {
       at = at + checked.size;
       continue;
     }
     // A copy may end within a record of this log: then it is none, and its CRC will tell.
     const auto whole = check_record(contents.log.read(at).bytes);
-    if (whole.kind == record_kind::valid && whole.record.position == at && at + whole.size > end)
-      break;
+    if (is_record_at(whole, at) && at + whole.size > end) break;
     const auto next = log_behind(log, at).value_or(end);
     if (at > from) contents.damage.add({at, next}); // else the first record may begin before
     start = at = next;
@@ -218,8 +217,7 @@ caf::expected<log_piece> read_records(const store_contents& contents, log_positi
 bool is_sound_at(const store_contents& contents, log_position position) {
   const auto reading = copyable(contents, position);
   const auto one = check_record(reading.bytes, body_check::crc);
-  return is_blank_at(contents, one, position)
-         || (one.kind == record_kind::valid && one.record.position == position);
+  return is_blank_at(contents, one, position) || is_record_at(one, position);
 }
 
 log_position
@@ -234,7 +232,7 @@ for_each_logged(const store_contents& contents, log_position from, log_position 
       const auto one = check_record(bytes, check);
       const bool is_known = contents.damage.covers(from);
       std::int64_t size = one.size;
-      if (!is_known && one.kind == record_kind::valid && one.record.position == from) {
+      if (!is_known && is_record_at(one, from)) {
         if (!visit(bytes, one.record)) return from;
       } else if (is_known || !is_blank_at(contents, one, from)) {
         const auto gap = gap_at(contents, bytes, from);

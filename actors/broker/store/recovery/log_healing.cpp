@@ -9,6 +9,7 @@
 #include "actors/broker/store/integrity/retained_repair.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
 
@@ -19,7 +20,7 @@ namespace {
 bool are_records_of(std::span<const std::uint8_t> records, log_position at) {
   while (!records.empty()) {
     const auto checked = check_record(records, body_check::crc);
-    if (checked.kind != record_kind::valid || checked.record.position != at) return false;
+    if (!is_record_at(checked, at)) return false;
     records = records.subspan(static_cast<std::size_t>(checked.size));
     at = at + checked.size;
   }

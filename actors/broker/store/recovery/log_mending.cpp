@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/broker/store/log/record_verification.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/crc32.hpp"
 #include "messages/codec/record_checksum.hpp"
@@ -70,8 +71,7 @@ std::vector<std::uint8_t> nameless_record(std::size_t size, log_position at,
 mended_bytes mend(std::span<const std::uint8_t> damaged, const log_gap& gap, bool ends_segment,
                   wall_time_ms store_time) {
   const auto framed = check_record(damaged, body_check::header);
-  if (framed.kind == record_kind::valid && framed.record.position == gap.begin
-      && framed.size == gap.bytes())
+  if (is_record_at(framed, gap.begin) && framed.size == gap.bytes())
     return {mended_as::lost_message, without_body(damaged, framed.record), name_of(framed.record)};
   if (auto whole = restored_record(damaged, gap.begin); !whole.empty()) {
     auto name = name_of(check_record(whole).record);

@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/integrity/key_index_scan.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/recovery/trailing_zeros.hpp"
 #include "messages/codec/record_checksum.hpp"
@@ -104,14 +105,14 @@ caf::error check_log_end(const store_contents& contents, store_checkpoint_conten
                               + std::to_string(expected.end.value));
   // A copy from before a truncation has another record there.
   if (const auto other = check_record(log.written(expected.last_record), body_check::crc);
-      other.kind == record_kind::valid && other.record.position == expected.last_record
+      is_record_at(other, expected.last_record)
       && expected.last_record + other.size != expected.end)
     return incomplete_store(
       contents.directory, path,
       "is older than the rest of the store: it has another record at position "
         + std::to_string(expected.last_record.value));
   const auto last = check_record(bytes, body_check::crc);
-  if (last.kind != record_kind::valid || last.record.position != expected.last_record)
+  if (!is_record_at(last, expected.last_record))
     if (!is_corrupt_in_place(log, {expected.last_record, expected.end}))
       expected = {}; // recovery reports corruption
   return {};

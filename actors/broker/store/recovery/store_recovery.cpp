@@ -6,6 +6,7 @@
 #include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/log_gaps.hpp"
+#include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/recovery/redispatch.hpp"
 #include "actors/broker/store/recovery/store_inventory.hpp"
 #include "actors/broker/store/recovery/trailing_zeros.hpp"
@@ -174,9 +175,8 @@ private:
   wall_time_ms oldest_behind() const { return contents_.epochs.newest() == 0 ? newest_ : 0; }
 
   bool is_whole(const checked_record& checked, std::span<const std::uint8_t> bytes) const {
-    return checked.kind == record_kind::valid && checked.record.position == result_.end
-           && (planted(bug::trust_torn_tail)
-               || !is_torn(checked.record, bytes.subspan(static_cast<std::size_t>(checked.size))));
+    return is_record_at(checked, result_.end)
+           && (planted(bug::trust_torn_tail) || !has_torn_end(checked, bytes));
   }
 
   /// Nothing has expired, so a queue that does not begin at 0 has its first messages in damaged
@@ -280,7 +280,7 @@ private:
         at = source_.next_segment(at);
         continue;
       }
-      if (checked.kind != record_kind::valid || checked.record.position != at) {
+      if (!is_record_at(checked, at)) {
         const auto next = log_behind(source_, at, oldest_behind());
         if (!next) return true;
         at = *next;
@@ -360,8 +360,7 @@ bool ends_soundly(const store_contents& contents) {
       continue;
     const auto bytes = contents.log.written(last->position);
     const auto checked = check_record(bytes, body_check::crc);
-    return checked.kind == record_kind::valid && checked.record.position == last->position
-           && !is_torn(checked.record, bytes.subspan(static_cast<std::size_t>(checked.size)));
+    return is_record_at(checked, last->position) && !has_torn_end(checked, bytes);
   }
   return true;
 }
