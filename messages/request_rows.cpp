@@ -18,9 +18,6 @@ constexpr request_row make_request_row() {
   static_assert(traits::senders != request_senders::anyone
                   || traits::receiver == request_receiver::name_server,
                 "a broker serves nothing without a user");
-  static_assert(traits::senders == request_senders::nodes
-                  || traits::receiver != request_receiver::broker_or_controller,
-                "a request of the remoting protocol has one receiver");
   request_row row{caf::type_name<Request>::value,
                   "void",
                   &detail::carried<Request>::functions,

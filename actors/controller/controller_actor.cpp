@@ -283,8 +283,7 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish, 
 }
 
 caf::result<reign> force(controller_pointer self, const force_master& wish) {
-  audit::native_change(self->system(), self->current_sender(),
-                       "force " + change_text(promote_member{wish.broker, wish.member}));
+  audit::native_change(self->system(), self->current_sender(), change_text(wish));
   auto& state = self->state;
   look_after(self);
   if (state.led_term == 0) return not_leading(state);

@@ -37,6 +37,10 @@ void serve_native(session_pointer self, const command& request, const request_co
   } else if constexpr (std::is_same_v<Request, update_topic>) {
     drop_broker_attributes(*message);
   }
+  if constexpr (request_traits<Request>::receiver == request_receiver::broker_or_controller) {
+    if (const auto* address = request.find(remoting::native_controller_field))
+      return broker.ask_controller(to.who, std::string{*address}, *message, done, failed);
+  }
   if constexpr (request_traits<Request>::receiver == request_receiver::controller) {
     const auto address =
       remoting::request_fields{request}.text_or(remoting::native_controller_field, {});
