@@ -333,16 +333,41 @@ void announce(pointer self, const topic_name& topic) {
     self->send(self, send_routes{});
 }
 
+/// Passes on a request that is permitted, and logs it if it is a change.
+template <class Request>
+void pass_native(pointer self, const answer_slip& to, const audit::origin& from,
+                 const Request& message) {
+  using response = typename request_traits<Request>::response;
+  const auto server = caf::actor_cast<whole_name_server_handle>(self->state.parts.name_server);
+  std::string action;
+  if constexpr (administrative_change<Request>) action = change_text(message);
+  if constexpr (std::is_same_v<response, no_response>) {
+    if (!action.empty()) audit::change(from, action, audit::requested);
+    self->send(server, message);
+    reply(self, to, {});
+  } else {
+    make_request(self, server, caf::infinite, message)
+      .then(
+        [=](const response& found) {
+          if (!action.empty()) audit::change(from, action, "done");
+          reply(self, to, {}, remoting::encode_native(found));
+        },
+        [=](const caf::error& why) {
+          if (!action.empty()) audit::change(from, action, "failed: " + sentence(why));
+          reply(self, to, remoting::native_failure(why));
+        });
+  }
+}
+
 template <class Request>
 void serve_native(pointer self, const command& request, const answer_slip& to) {
   const auto message = remoting::decode_native<Request>(request.body);
   if (!message) return reply(self, to, remoting::native_failure(message.error()));
-  if constexpr (std::is_same_v<Request, unregister_broker>) {
-    when_permitted(self, request, to, message->broker, {}, [=](const audit::origin& from) {
-      audit::change(from, change_text(*message), audit::requested);
-      self->send(self->state.parts.name_server, *message);
-      reply(self, to, {});
-    });
+  if constexpr (request_traits<Request>::senders == request_senders::users) {
+    broker_name concerned; // empty: all brokers check the user
+    if constexpr (requires { message->broker; }) concerned = message->broker;
+    when_permitted(self, request, to, concerned, {},
+                   [=](const audit::origin& from) { pass_native(self, to, from, *message); });
   } else if constexpr (std::is_same_v<Request, subscribe_routes>) {
     auto wanted = *message;
     std::erase_if(wanted.topics,
@@ -353,12 +378,7 @@ void serve_native(pointer self, const command& request, const answer_slip& to) {
   } else if constexpr (std::is_same_v<Request, get_cluster_info>) {
     show_cluster_natively(self, to);
   } else {
-    static_assert(request_traits<Request>::senders == request_senders::anyone,
-                  "a request of users needs a branch that names the brokers that authorize it");
-    make_request(self, caf::actor_cast<whole_name_server_handle>(self->state.parts.name_server),
-                 caf::infinite, *message)
-      .then([=](const auto& found) { reply(self, to, {}, remoting::encode_native(found)); },
-            [=](const caf::error& why) { reply(self, to, remoting::native_failure(why)); });
+    pass_native(self, to, {}, *message);
   }
 }
 
