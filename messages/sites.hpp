@@ -55,7 +55,9 @@ struct site_listing {
   std::vector<site_replica> replicas{}; ///< of this site, sorted by name and id
   /// For all names, those of the other site. Also each `name_placeholder` of site_rules.hpp.
   std::vector<site_replica> others{};
-  std::string master{}; ///< the registered one of the name; empty: none
+  /// The registered one of the name; empty: none. For all names without any replica, it is the name
+  /// of the site if that is the standby.
+  std::string master{};
   bool is_ready = true;
 };
 CAFMQ_INSPECT(site_listing, replicas, others, master, is_ready)

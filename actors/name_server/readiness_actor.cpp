@@ -153,7 +153,7 @@ site_listing list_site(pointer self, const broker_name& broker) {
   auto result = state.sites.listing(broker, self->clock().now());
   register_broker master;
   master.broker = broker;
-  result.master = state.routes.holder_of(master);
+  if (!broker.value.empty()) result.master = state.routes.holder_of(master);
   result.is_ready = state.readiness.obstacle.empty();
   return result;
 }

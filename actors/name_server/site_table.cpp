@@ -15,9 +15,11 @@ constexpr std::size_t other_name_servers_max = 9;
 /// One broker name that waits, such as a new one, must not turn away the clients of the others.
 bool awaits_other_site(const std::vector<site_replica>& site) {
   return !site.empty() && std::ranges::all_of(site, [](const site_replica& one) {
-    return one.problem == awaited_site_problem;
+    return one.lag_ms == awaited_site_lag;
   });
 }
+
+std::string standby_obstacle(const std::string& site) { return "site " + site + " is the standby"; }
 
 } // namespace
 
@@ -109,6 +111,8 @@ site_listing site_table::listing(const broker_name& broker, time_point now) cons
     return result;
   }
   result.replicas = own_site(now);
+  if (std::ranges::all_of(result.replicas, [](const auto& one) { return one.site.empty(); }))
+    result.master = record_.site;
   std::map<std::tuple<broker_name, std::int64_t>, site_replica> others;
   for (const auto& [key, one] : entries_)
     for (const auto& told : one.report.others) {

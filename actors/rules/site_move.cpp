@@ -103,7 +103,7 @@ void ask_for_handover(const site_view& all, const site_view& name, move_mode mod
   const auto lag = least_lag(name);
   const auto& problem = best_learner(name)->problem;
   const bool waits =
-    mode == move_mode::patient && (problem.empty() || problem.starts_with(store_problem_mark));
+    mode == move_mode::patient && split_problems(*best_learner(name)).replication.empty();
   if (master == nullptr) {
     to.awaited = "no master of the other site responds";
   } else if (best_learner(name)->role.is_active) {

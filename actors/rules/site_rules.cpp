@@ -187,6 +187,22 @@ bool is_wiped(const site_replica& self, const site_view& sites) {
   return would_begin_empty(self, sites) && has_log_of(sites.other, self.broker);
 }
 
+learner_problems split_problems(const site_replica& learner) {
+  const auto& text = learner.problem;
+  const auto store_size = -std::int64_t{learner.configured_replicas_min};
+  if (store_size <= 0 || store_size > std::ssize(text)) return {text, {}};
+  const auto start = text.size() - static_cast<std::size_t>(store_size);
+  constexpr auto separator = std::string_view{"; "}.size();
+  return {text.substr(0, start - std::min(start, separator)), text.substr(start)};
+}
+
+void add_store_problem(site_replica& learner, const std::string& text) {
+  auto [replication, store] = split_problems(learner);
+  store += (store.empty() ? "" : "; ") + text;
+  learner.problem = replication + (replication.empty() ? "" : "; ") + store;
+  learner.configured_replicas_min = -static_cast<std::int32_t>(store.size());
+}
+
 bool may_be_wiped(const site_replica& self, const site_view& sites) {
   return would_begin_empty(self, sites)
          && std::ranges::count(sites.other, self.broker, &site_replica::broker) == 0;

@@ -37,8 +37,15 @@ wall_time_ms chosen_at(const site_role& role);
 /// Pre: `role` has no handover.
 site_role with_choice(site_role role, wall_time_ms time);
 
-/// In `site_replica::problem`, this text precedes the problems of a learner's store.
-inline constexpr std::string_view store_problem_mark = "its store: ";
+/// The parts of a learner's `site_replica::problem`.
+struct learner_problems {
+  std::string replication;
+  std::string store;
+};
+learner_problems split_problems(const site_replica& learner);
+/// The size of the store's part travels, negated, in `configured_replicas_min`. All releases read
+/// that field only of a master. Pre: `learner.problem` has the problem of its replication, if any.
+void add_store_problem(site_replica& learner, const std::string& text);
 
 /// In a list of `others`, this stands for a broker name that the standby needs a learner of. It has
 /// no site and is not a learner, so release 1.3 ignores it.
@@ -63,10 +70,9 @@ bool is_overruled(const site_replica& self, const site_view& sites);
 bool is_wiped(const site_replica& self, const site_view& sites);
 /// Whether this site's stores of a broker name are empty, and those of the other site are unknown.
 bool may_be_wiped(const site_replica& self, const site_view& sites);
-/// The `site_replica::problem` of a replica that waits for this reason. Name servers recognize it.
-inline constexpr std::string_view awaited_site_problem =
-  "this site's stores are empty, and the other site has not reported whether it has a copy; start "
-  "or reconnect it, or turn broker.awaitOtherSite off to begin empty";
+/// The `site_replica::lag_ms` of a replica that waits for this reason. All releases take a negative
+/// lag for an unknown one.
+inline constexpr std::int64_t awaited_site_lag = -2;
 
 struct newest_move {
   std::int64_t generation = 0;
@@ -78,10 +84,9 @@ newest_move newest_move_in(const site_view& sites);
 /// Whether these replicas of one site say that it is the standby. False without two sites.
 bool is_standby(const std::vector<site_replica>& site);
 
-/// Why the name servers of a standby are not ready. They say so also while no replica runs.
-inline constexpr std::string_view standby_obstacle_end = " is the standby";
-inline std::string standby_obstacle(const std::string& site) {
-  return "site " + site + std::string{standby_obstacle_end};
+/// The same from a listing of all names, also while no replica runs.
+inline bool is_standby_listing(const site_listing& all) {
+  return is_standby(all.replicas) || !all.master.empty();
 }
 
 /// The running master of this name that a learner of `generation` follows; null: there is none.

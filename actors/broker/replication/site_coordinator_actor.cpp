@@ -102,28 +102,36 @@ site_view sites_of(const coordinator_state& state) {
 }
 
 /// No name server lists a learner as a broker, so no tool asks it.
-void add_store_problems(const store_status& store, std::string& to) {
+void add_store_problems(const store_status& store, site_replica& to) {
   using type = store_finding::type;
-  auto mark = store_problem_mark;
   for (const auto& [kind, text] : findings_of(store))
     if (kind == type::damage || kind == type::tier || kind == type::messages_stalled)
-      to.append(to.empty() ? "" : "; ").append(std::exchange(mark, {})).append(text);
+      add_store_problem(to, text);
 }
 
-/// Why this replica must not begin an empty log; empty: it may, or it has a log.
-std::string_view empty_site_problem(const coordinator_state& state, const site_replica& own) {
-  if (state.active) return {};
+/// Whether this replica has no log, and must not begin an empty one.
+bool waits_for_copy(const coordinator_state& state, const site_replica& own) {
+  if (state.active) return false;
   const auto sites = sites_of(state);
-  if (is_wiped(own, sites)) return wiped_problem;
-  return state.config.awaits_other_site && may_be_wiped(own, sites) ? awaited_site_problem : "";
+  return is_wiped(own, sites) || (state.config.awaits_other_site && may_be_wiped(own, sites));
+}
+
+void explain_waiting(const coordinator_state& state, site_replica& own) {
+  if (is_wiped(own, sites_of(state))) {
+    own.problem = wiped_problem;
+    return;
+  }
+  own.problem = "this site's stores are empty, and the other site has not reported whether it has "
+                "a copy; start or reconnect it, or turn broker.awaitOtherSite off to begin empty";
+  own.lag_ms = awaited_site_lag;
 }
 
 void report(pointer self) {
   auto& state = self->state;
   report_site news{own_entry(state)};
-  const auto problem = empty_site_problem(state, news.own);
-  if (!problem.empty()) news.own.problem = problem;
-  const bool waits = !problem.empty() && state.directory->has_asked_all();
+  const bool is_empty = waits_for_copy(state, news.own);
+  if (is_empty) explain_waiting(state, news.own);
+  const bool waits = is_empty && state.directory->has_asked_all();
   if (!std::exchange(state.was_wiped, waits) && waits) log::warn("site-empty", news.own.problem);
   for (auto one : sites_of(state).other) {
     if (one.broker != news.own.broker) continue;
@@ -143,7 +151,7 @@ void report(pointer self) {
                            : state.learner && state.learner->has_followed() ? -1
                                                                             : 0;
   counters.learners.post(std::make_shared<const std::vector<site_replica>>(std::move(learners)));
-  if (state.learner) add_store_problems(counters.log.last().store, news.own.problem);
+  if (state.learner) add_store_problems(counters.log.last().store, news.own);
   if (!state.role.is_active)
     for (const auto& broker : state.directory->uncopied_names())
       news.others.push_back(name_placeholder(broker));
@@ -338,7 +346,7 @@ void decide(pointer self) {
   if (state.learner) return follow_master(self, sites);
   if (!state.active) {
     if ((state.directory->has_asked_all() || now >= state.started + start_patience)
-        && !is_overruled(own, sites) && empty_site_problem(state, own).empty())
+        && !is_overruled(own, sites) && !waits_for_copy(state, own))
       begin_active(self);
   } else if (!own.role.is_active
              && (now >= state.keeps_role_until || still_electable(own, sites.own).empty())) {

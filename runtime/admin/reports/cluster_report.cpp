@@ -107,8 +107,7 @@ bool reaches(const name_server_report& server, const broker_report& master) {
 name_server_view view_of(const name_server_report& server, const cluster_report& report) {
   using state = name_server_view::state;
   if (!server.cluster) return {server.address, state::down, server.cluster.sentence()};
-  if (is_standby(server.site.replicas) || server.status.obstacle.ends_with(standby_obstacle_end))
-    return {server.address, state::standby};
+  if (is_standby_listing(server.site)) return {server.address, state::standby};
   for (const auto& one : report.brokers)
     if (one.status && one.broker.id == 0 && is_master(one) && !reaches(server, one))
       return {server.address, state::cut_off,

@@ -34,13 +34,6 @@ std::string lag_text(const site_replica& one) {
          + " behind";
 }
 
-/// The problem of a learner's replication, and those of its store.
-std::pair<std::string, std::string> split_problem(const std::string& text) {
-  const auto mark = text.find(store_problem_mark);
-  if (mark == std::string::npos) return {text, {}};
-  return {text.substr(0, mark < 2 ? 0 : mark - 2), text.substr(mark + store_problem_mark.size())};
-}
-
 std::set<std::string> sites_in(const std::vector<site_replica>& replicas) {
   std::set<std::string> result;
   for (const auto& one : replicas)
@@ -94,7 +87,7 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
   std::vector<symptom> result;
   for (const auto& one : replicas) {
     const auto lag = lag_ms_of(one);
-    const auto problem = split_problem(one.problem).first;
+    const auto problem = split_problems(one).replication;
     if (one.role.is_active
         || (is_running(one) && problem.empty() && lag <= learner_lag_max_ms && lag >= 0))
       continue;
@@ -116,7 +109,7 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
 std::vector<symptom> examine_sites(const std::vector<site_replica>& replicas) {
   auto result = examine_learners(replicas);
   for (const auto& one : replicas)
-    if (const auto of_store = split_problem(one.problem).second; !of_store.empty())
+    if (const auto of_store = split_problems(one).store; !of_store.empty())
       result.push_back({weight::trouble,
                         learner_text(one) + ": " + of_store,
                         {},

@@ -18,6 +18,7 @@ TEST_CASE("site_table: a standby sends clients on, until its site has masters") 
   CHECK(table.hear({one, {master("east", 1)}, "east:9876"}, start));
   CHECK(!table.hear({one, {master("east", 1)}, "east:9876"}, start));
   CHECK(table.obstacle(start) == "site west is the standby");
+  CHECK(is_standby_listing(table.listing({}, start)));
   CHECK(table.active_name_server(start) == "east:9876");
   CHECK(table.active_name_server(start + 1min).empty());
   CHECK(table.listing({}, start + 2s).others.at(0).silent_ms == 2'000);
@@ -50,6 +51,7 @@ TEST_CASE("site_table: a standby without learners finds the active site, also af
   site_table table{1h, saved};
   table.review(false, start);
   CHECK(table.obstacle(start) == "site west is the standby");
+  CHECK(is_standby_listing(table.listing({}, start)));
   CHECK(table.forwards(start));
   CHECK(!table.forwards(start + site_table::holding_time));
   CHECK(!table.take_probe("east:1", {}, start + 1min));
@@ -63,12 +65,27 @@ TEST_CASE("site_table: a standby without learners finds the active site, also af
   CHECK(table.obstacle(start + 1min).empty());
 }
 
+TEST_CASE("site_table: a learner's problems stay apart, whatever they say") {
+  for (const std::string replication : {"", "its store: a; b"}) {
+    auto one = learner("west", 1);
+    one.problem = replication;
+    CHECK(split_problems(one).store.empty());
+    add_store_problem(one, "damage");
+    add_store_problem(one, "no tier");
+    site_table table{1h};
+    table.hear({one}, start);
+    const auto found = split_problems(table.listing({}, start).replicas.at(0));
+    CHECK(found.replication == replication);
+    CHECK(found.store == "damage; no tier");
+  }
+}
+
 TEST_CASE("site_table: an empty site turns clients away only if all its replicas wait") {
   site_table table{1h};
   auto empty = learner("east", 1);
   empty.role.is_active = true;
   empty.broker = {"broker-b"};
-  empty.problem = awaited_site_problem;
+  empty.lag_ms = awaited_site_lag;
   table.hear({empty}, start);
   CHECK(table.review(false, start) == standby_record{});
   CHECK(table.obstacle(start) == "site east is empty, and waits for the other site");
