@@ -328,6 +328,7 @@ struct tier_status {
   std::int64_t failures = 0;
   std::int64_t cache_bytes = 0;
   std::string problem{}; ///< empty: none
+  bool has_lost_object = false;
 };
 
 /// What a broker has verified and repaired in its store since the start.

@@ -197,6 +197,7 @@ struct follow_news {
   /// Of a learner: when the master has last said that it has confirmed no more.
   std::chrono::steady_clock::time_point complete_at{};
   bool is_overtaken = false; ///< of a learner: retention has left a gap, and it copies afresh
+  log_conflict conflict = log_conflict::none;
 };
 CAFMQ_INSPECT(follow_news, state, address, was_closed, problem, behind_bytes)
 

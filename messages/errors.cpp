@@ -1,48 +1,34 @@
 #include "messages/errors.hpp"
 
-#include <algorithm>
 #include <caf/exit_reason.hpp>
 #include <caf/message.hpp>
 #include <caf/sec.hpp>
 #include <cassert>
-#include <string_view>
+
+#include "messages/reason_transport.hpp"
+#include "messages/released_reasons.hpp"
 
 namespace cafmq {
 
 namespace {
 
-/// Released peers and RocketMQ's protocol carry only a code and one string. So a reason travels as
-/// a tag before the context. Tags are part of the wire format, and never change.
-struct reason_encoding {
-  error_reason reason;
-  errc code;
-  std::string_view tag;
-};
-
-constexpr reason_encoding reason_encodings[] = {
-  {error_reason::rate_quota, errc::system_busy, "rate quota exceeded: "},
-  {error_reason::lite_subscription_quota, errc::system_busy, "subscription quota exceeded: "},
-  {error_reason::lite_topic_quota, errc::system_busy, "lite topic quota exceeded: "},
-  {error_reason::layout_change, errc::service_not_available, "the queue layout is changing: "},
-  {error_reason::tier_unreadable, errc::service_not_available, "tiered storage cannot be read: "},
-  {error_reason::wrong_message_type, errc::message_illegal, "wrong message type: "},
-  {error_reason::delay_too_long, errc::message_illegal, "delay too long: "},
-  {error_reason::body_too_large, errc::message_illegal, "message too large: "},
-  {error_reason::properties_too_large, errc::message_illegal, "properties too large: "},
-};
-
-/// Brokers up to release 1.3 send these reasons without a tag, and with these words.
-constexpr reason_encoding untagged_reasons[] = {
-  {error_reason::lite_subscription_quota, errc::system_busy, " lite subscriptions"},
-  {error_reason::lite_topic_quota, errc::system_busy, " lite topics of "},
-  {error_reason::tier_unreadable, errc::service_not_available, " tiered storage"},
-  {error_reason::wrong_message_type, errc::message_illegal, " takes messages of type "},
-  {error_reason::delay_too_long, errc::message_illegal, "(timerMaxDelaySec)"},
-  {error_reason::body_too_large, errc::message_illegal, "(maxMessageSize"},
-  {error_reason::body_too_large, errc::message_illegal, " has a body of "},
-  {error_reason::properties_too_large, errc::message_illegal, "the properties of a message "},
-  {error_reason::properties_too_large, errc::message_illegal, " bytes of properties "},
-};
+errc code_of_reason(error_reason reason) {
+  switch (reason) {
+    case error_reason::none: break;
+    case error_reason::rate_quota:
+    case error_reason::lite_subscription_quota:
+    case error_reason::lite_topic_quota: return errc::system_busy;
+    case error_reason::layout_change:
+    case error_reason::tier_unreadable: return errc::service_not_available;
+    case error_reason::wrong_message_type:
+    case error_reason::delay_too_long:
+    case error_reason::body_too_large:
+    case error_reason::properties_too_large: return errc::message_illegal;
+    case error_reason::store_incomplete: return errc::store_corrupt;
+    case error_reason::static_topic: return errc::invalid_parameter;
+  }
+  return errc::system_error;
+}
 
 } // namespace
 
@@ -91,30 +77,24 @@ caf::error make_error(errc code, std::string context) {
 }
 
 caf::error make_error(error_reason reason, const std::string& context) {
-  const auto* found = std::ranges::find(reason_encodings, reason, &reason_encoding::reason);
-  assert(found != std::end(reason_encodings));
-  return make_error(found->code, std::string{found->tag} + context);
+  assert(reason != error_reason::none);
+  return error_with_reason(code_of_reason(reason), reason, context);
 }
 
 error_reason reason_of(const caf::error& x) {
   if (!x) return error_reason::none;
-  const auto code = code_of(x);
-  const auto text = sentence(x);
-  for (const auto& one : reason_encodings)
-    if (one.code == code && text.starts_with(one.tag)) return one.reason;
-  for (const auto& one : untagged_reasons)
-    if (one.code == code && text.find(one.tag) != std::string::npos) return one.reason;
-  return error_reason::none;
+  const auto reason = carried_reason(x);
+  return reason != error_reason::none ? reason : reason_of_released(code_of(x), sentence(x));
 }
 
 caf::error make_quota_error(const std::string& context) {
-  return make_error(error_reason::rate_quota, context);
+  return make_error(error_reason::rate_quota, std::string{released_quota_start} + context);
 }
 
 bool is_quota_error(const caf::error& x) { return reason_of(x) == error_reason::rate_quota; }
 
 caf::error make_layout_error(const std::string& context) {
-  return make_error(error_reason::layout_change, context);
+  return make_error(error_reason::layout_change, std::string{released_layout_start} + context);
 }
 
 bool is_layout_error(const caf::error& x) { return reason_of(x) == error_reason::layout_change; }

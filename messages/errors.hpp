@@ -19,7 +19,8 @@ inline caf::error make_error(errc code) {
 /// An error with its context: what, where and what to do, in one sentence.
 caf::error make_error(errc code, std::string context);
 
-/// Tells apart the errors of one code that a program must treat differently.
+/// Tells apart the errors of one code that a program must treat differently. The numbers are on the
+/// wire.
 enum class error_reason : std::uint8_t {
   none,
   rate_quota,
@@ -31,6 +32,8 @@ enum class error_reason : std::uint8_t {
   delay_too_long,
   body_too_large,
   properties_too_large,
+  store_incomplete, ///< the store lacks something that its manifest lists
+  static_topic,     ///< a broker with one cannot be drained
 };
 
 /// An error with the code of `reason`. Pre: `reason` is not `none`.

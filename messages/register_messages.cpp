@@ -9,6 +9,7 @@
 #include "messages/client_producing.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_list.hpp"
+#include "messages/reason_transport.hpp"
 #include "messages/server_messages.hpp"
 
 namespace cafmq {
@@ -71,6 +72,7 @@ void register_messages(caf::actor_system_config& config) {
     config.value_factories_by_name.emplace(one.name, make);
     config.value_factories_by_rtti.emplace(one.with->type, make);
   }
+  register_reason_reader(config);
   config.add_error_category(error_category,
                             [](std::uint8_t code, caf::atom_value, const caf::message& context) {
                               return sentence(caf::error{code, error_category, context});

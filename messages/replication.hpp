@@ -257,6 +257,13 @@ struct copy_status {
 };
 CAFMQ_INSPECT(copy_status, member, address, behind_bytes, silent_ms, is_in_sync)
 
+/// Why a replica keeps its log, and does not follow its master.
+enum class log_conflict : std::uint8_t {
+  none,
+  unrelated,    ///< the logs have nothing in common
+  stale_master, ///< the master lacks acknowledged messages
+};
+
 /// How a broker stands to the others of its name.
 struct replication_status {
   broker_duty duty = broker_duty::leading;
@@ -265,6 +272,8 @@ struct replication_status {
   std::int64_t behind_bytes = 0;     ///< a slave; -1: unknown
   std::vector<copy_status> copies;   ///< a master's slaves, sorted by id
   std::vector<std::string> problems; ///< what needs an operator, one sentence each
+
+  log_conflict conflict = log_conflict::none; ///< it stays in the process
 };
 CAFMQ_INSPECT(replication_status, duty, member, master, behind_bytes, copies, problems)
 

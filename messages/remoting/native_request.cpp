@@ -5,6 +5,7 @@
 #include <caf/sec.hpp>
 #include <vector>
 
+#include "messages/reason_transport.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/request_rows.hpp"
 
@@ -102,15 +103,25 @@ answer unserved_native(std::string_view type) {
 
 answer native_failure(const caf::error& why) {
   const auto code = cafmq::code_of(why);
-  return {code_of(code), sentence(why), {{"errc", std::to_string(static_cast<int>(code))}}};
+  answer result{code_of(code), sentence(why), {{"errc", std::to_string(static_cast<int>(code))}}};
+  if (const auto reason = reason_of(why); reason != error_reason::none)
+    result.fields.emplace_back(reason_field, std::to_string(static_cast<int>(reason)));
+  return result;
+}
+
+caf::error error_of_response(errc code, const command& response) {
+  const auto reason = request_fields{response}.number_or(reason_field, 0);
+  return error_with_reason(code,
+                           reason > 0 && reason <= UINT8_MAX ? static_cast<error_reason>(reason)
+                                                             : error_reason::none,
+                           std::string{response.remark});
 }
 
 caf::error error_in_native(const command& response) {
   const auto code = static_cast<response_code>(response.code);
   if (code == response_code::success) return {};
   const auto exact = request_fields{response}.number_or("errc", 0);
-  if (exact > 0 && exact <= UINT8_MAX)
-    return make_error(static_cast<errc>(exact), std::string{response.remark});
+  if (exact > 0 && exact <= UINT8_MAX) return error_of_response(static_cast<errc>(exact), response);
   if (code != response_code::request_code_not_supported)
     return make_error(errc_of(code), std::string{response.remark});
   return make_error(errc::not_supported,

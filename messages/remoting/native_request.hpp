@@ -20,6 +20,9 @@ inline constexpr std::string_view repeated_field = "repeated";
 /// Likewise `send_batch::layout`.
 inline constexpr std::string_view layout_field = "layout";
 
+/// In an error response: the number of its `error_reason`, if it has one.
+inline constexpr std::string_view reason_field = "errorReason";
+
 inline constexpr std::string_view native_type_field = "type";
 /// The broker passes the request on to its controller at this address.
 inline constexpr std::string_view native_controller_field = "controller";
@@ -60,6 +63,8 @@ caf::error nodes_only_error();
 answer unserved_native(std::string_view type);
 
 answer native_failure(const caf::error& why);
+/// With the sentence and the reason of `response`.
+caf::error error_of_response(errc code, const command& response);
 /// Also for the response of a server that does not know the request: not_supported.
 caf::error error_in_native(const command& response);
 

@@ -97,7 +97,7 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
   };
   if (std::ranges::any_of(wanted.assignments, begins_drain) && !planted(bug::drain_static_topic))
     if (auto fault = drain_source_fault(topics_of(self->state).all()); !fault.empty())
-      return make_error(errc::invalid_parameter, std::move(fault));
+      return make_error(error_reason::static_topic, fault);
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
   const auto complete = with_delete_grant(self->state, wanted);

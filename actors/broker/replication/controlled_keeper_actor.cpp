@@ -369,6 +369,7 @@ caf::result<replication_status> describe(pointer self) {
   auto fail = [=](caf::error& why) mutable { promise.deliver(std::move(why)); };
   if (state.duty == broker_duty::following) {
     result.master = state.now.address;
+    result.conflict = state.followed.conflict;
     make_request(self, state.follower, caf::infinite, get_follow_state{})
       .then(
         [=](const follow_news& news) mutable {

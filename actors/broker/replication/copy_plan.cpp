@@ -74,11 +74,13 @@ copy_plan plan_copy(const log_extent& own, const followed_log& other, follow_mod
   if (have_common) return {go_on, {}, has_all_sound(own, other.log)};
   if (is_outlived(own, other)) return {begin_anew, {}, other.common_end == own.end};
   if (reigns || other.common_end.value > 0 || !own.has_messages) return {begin_anew};
-  return {refuse, "this slave's log and its master's have nothing in common: the master started "
-                  "with an empty disk, or it is a different broker. If you need the slave's "
-                  "messages and its log is longer, restart the master: it replicates them and sets "
-                  "its own aside. Otherwise, run `cafmq cluster promote BROKER 0 --force`: this "
-                  "slave then sets its log aside, and you can resend its messages"};
+  return {refuse,
+          "this slave's log and its master's have nothing in common: the master started "
+          "with an empty disk, or it is a different broker. If you need the slave's "
+          "messages and its log is longer, restart the master: it replicates them and sets "
+          "its own aside. Otherwise, run `cafmq cluster promote BROKER 0 --force`: this "
+          "slave then sets its log aside, and you can resend its messages",
+          false, log_conflict::unrelated};
 }
 
 bool can_replace_damaged_end(const log_extent& own, const followed_log& other) {

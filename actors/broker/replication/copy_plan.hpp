@@ -22,7 +22,8 @@ struct copy_plan {
   };
   how next = how::refuse;
   std::string problem{};
-  bool is_redundant = false; ///< as in `begin_copy`
+  bool is_redundant = false;                  ///< as in `begin_copy`
+  log_conflict conflict = log_conflict::none; ///< why it refuses
 };
 
 /// `own` is this member's log, `other` the answer of the one that it wants to copy. `reigns`: there

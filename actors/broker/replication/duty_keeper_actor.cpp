@@ -218,6 +218,7 @@ caf::result<replication_status> describe(pointer self) {
       .then(
         [=](const follow_news& news) mutable {
           status.behind_bytes = news.behind_bytes;
+          status.conflict = news.conflict;
           // Who stands in has no master to copy: that is why, and no problem.
           const bool is_known =
             status.duty == broker_duty::acting && news.state == follow_state::lost;

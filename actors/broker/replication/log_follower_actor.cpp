@@ -42,7 +42,7 @@ constexpr std::chrono::milliseconds retry_longest{1'000};
 using follower_pointer = follower_inbox::stateful_pointer<log_follower_state>;
 
 void tell(follower_pointer self, follow_state what, std::string problem = {},
-          bool was_closed = false) {
+          bool was_closed = false, log_conflict conflict = log_conflict::none) {
   auto& state = self->state;
   const bool is_news = state.last.state != what || state.last.problem != problem
                        || state.last.address != state.order.address
@@ -51,6 +51,7 @@ void tell(follower_pointer self, follow_state what, std::string problem = {},
   state.last.address = state.order.address;
   state.last.problem = std::move(problem);
   state.last.was_closed = was_closed;
+  state.last.conflict = conflict;
   if (is_news && state.keeper) self->send(state.keeper, state.last);
   state.last.is_own_fault = false;
 }
@@ -63,8 +64,8 @@ void remind(follower_pointer self, caf::actor_clock::time_point when) {
 }
 
 /// The attempt has ended; another one follows after a while.
-void give_up(follower_pointer self, follow_state what, std::string problem,
-             bool was_closed = false) {
+void give_up(follower_pointer self, follow_state what, std::string problem, bool was_closed = false,
+             log_conflict conflict = log_conflict::none) {
   auto& state = self->state;
   ++state.attempt;
   if (state.master) self->demonitor(state.master.address());
@@ -75,7 +76,7 @@ void give_up(follower_pointer self, follow_state what, std::string problem,
   state.retry = std::min(2 * state.retry, retry_longest);
   if (!state.is_wanted) return;
   remind(self, state.next_attempt);
-  tell(self, what, std::move(problem), was_closed);
+  tell(self, what, std::move(problem), was_closed, conflict);
 }
 
 template <class Answer, class Request, class Then, class Fail>
@@ -245,7 +246,8 @@ copy_plan choose_plan(log_follower_state& state, const log_extent& own, const fo
       loses_to_stale_master(own, other, state.config.broker_role == broker_role_type::sync_master);
     if (state.is_master_stale)
       return {copy_plan::how::refuse,
-              stale_master_problem(state.config.broker_name, state.config.broker_id)};
+              stale_master_problem(state.config.broker_name, state.config.broker_id), false,
+              log_conflict::stale_master};
   }
   if ((order.may_discard || !own.has_messages) && state.logs_differ)
     return {copy_plan::how::begin_anew};
@@ -301,7 +303,7 @@ void begin(follower_pointer self, const log_extent& own, const followed_log& oth
   auto& state = self->state;
   const auto plan = choose_plan(state, own, other);
   if (plan.next == copy_plan::how::refuse)
-    return give_up(self, follow_state::refused, plan.problem);
+    return give_up(self, follow_state::refused, plan.problem, false, plan.conflict);
   if (plan.next == copy_plan::how::nothing_more) return tell(self, follow_state::caught_up);
   if (plan.next != copy_plan::how::begin_anew || !state.parts.is_learner || !own.has_messages
       || own.end >= other.log.begin)

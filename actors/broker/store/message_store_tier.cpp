@@ -124,7 +124,8 @@ tier_status message_store::tier() const {
                      state.removals,
                      state.failures,
                      state.cache_bytes,
-                     state.health().problem()};
+                     state.health().problem(),
+                     state.health().has_lost_object()};
   const auto is_needed = [this](const tier_queue& one) {
     const auto queue = contents_->queues.find(one.queue.topic.value, one.queue.id);
     return queue && queue->tier_first >= 0 && queue->first_kept < one.end.value;

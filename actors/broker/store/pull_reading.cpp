@@ -272,7 +272,7 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
 
 caf::error catalog_incomplete() {
   return make_error(error_reason::tier_unreadable,
-                    "this replica does not have its catalog yet; try again");
+                    "this replica does not have the catalog of its tiered storage yet; try again");
 }
 
 caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,

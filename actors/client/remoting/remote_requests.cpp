@@ -73,7 +73,7 @@ caf::error error_in(const command& answer) {
   if (code == response_code::success) return {};
   if (code == response_code::service_not_available || code == response_code::system_error)
     return remoting::error_in_native(answer);
-  return make_error(remoting::errc_of(code), std::string{answer.remark});
+  return remoting::error_of_response(remoting::errc_of(code), answer);
 }
 
 call call_of(const send_batch& batch, bool takes_records) {

@@ -60,6 +60,7 @@ enum class event_tag : std::uint8_t {
   step_left_out,  ///< by a strict scenario
   step_confirmed, ///< all masters have confirmed its change of a group
   node_ready,     ///< a role has read its store, and its port is open
+  drain_refused,  ///< as `step_failed`, because the broker has a static topic
 };
 
 /// Of a log line with this event id.
@@ -110,7 +111,8 @@ inline event step_result(const std::string& who, const std::string& text,
 
 /// Whether the event says that its step has not taken effect, or only in part.
 inline bool reports_failed_step(const event& what) {
-  return what.tag == event_tag::step_failed || what.tag == event_tag::step_left_out;
+  return what.tag == event_tag::step_failed || what.tag == event_tag::step_left_out
+         || what.tag == event_tag::drain_refused;
 }
 
 /// What the masters hold in the end, when everything is healed and quiet.

@@ -147,7 +147,7 @@ caf::expected<void> manifest_file::save_or_remove(const store_manifest& manifest
 caf::error incomplete_store(const store_directory& directory, const std::string& path,
                             const std::string& what) {
   const auto root = directory.description() + "/";
-  return make_error(errc::store_corrupt,
+  return make_error(error_reason::store_incomplete,
                     root + path + " " + what
                       + ". Restore it, or empty the store if another replica has the messages. To "
                         "accept the loss and start, delete "

@@ -17,7 +17,7 @@ constexpr std::size_t tier_requests_max = 32'768;
 constexpr std::int64_t usual_frame_bytes = std::int64_t{1024} * 1024;
 
 caf::error tier_unavailable(const std::string& reason) {
-  return make_error(error_reason::tier_unreadable, reason);
+  return make_error(error_reason::tier_unreadable, "tiered storage cannot be read: " + reason);
 }
 
 } // namespace

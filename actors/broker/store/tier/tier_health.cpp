@@ -104,6 +104,11 @@ std::string tier_health::problem() const {
   return describe();
 }
 
+bool tier_health::has_lost_object() const {
+  const std::lock_guard lock{mutex_};
+  return !failures_.contains(subject::location) && std::ranges::any_of(reads_, reports_loss);
+}
+
 std::string tier_health::describe() const {
   if (failures_.contains(subject::location)) return failures_.at(subject::location);
   std::string text;

@@ -42,6 +42,7 @@ public:
   std::int64_t losses() const { return losses_; }
   /// A sentence that says what to do; empty: all is well.
   std::string problem() const;
+  bool has_lost_object() const;
 
   /// The last check that got a response has found this log's tier.
   std::atomic<bool> is_located{false};

@@ -49,8 +49,9 @@ bool tier_reader::is_skipped(const frame_address& address) const {
 
 caf::error tier_reader::not_readable() const {
   if (access_ != nullptr && access_->failure()) return access_->failure();
-  return make_error(error_reason::tier_unreadable,
-                    "the message was not found there; run cafmq store verify");
+  return make_error(
+    error_reason::tier_unreadable,
+    "the message is in tiered storage, but was not found there; run cafmq store verify");
 }
 
 /// Interpolation needs one or two tables if the traffic was even. Each third step bisects, which

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "messages/send_result.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
@@ -189,8 +190,9 @@ void evidence::read_send(const event& what, const seen_event& seen) {
   switch (what.what) {
     case happening::acknowledged:
       fate.outcome = send_outcome::acknowledged;
-      fate.was_synced = what.text.find("FLUSH_DISK_TIMEOUT") == std::string::npos;
-      fate.was_copied = what.text.find("SLAVE") == std::string::npos;
+      fate.was_synced = what.text != cafmq::name_of(send_status::flush_disk_timeout);
+      fate.was_copied = what.text != cafmq::name_of(send_status::flush_slave_timeout)
+                        && what.text != cafmq::name_of(send_status::slave_not_available);
       fate.position = what.position;
       fate.member = what.member.empty() ? unknown : processes.add(what.member);
       fate.queue = seen.queue;

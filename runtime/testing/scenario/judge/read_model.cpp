@@ -119,7 +119,7 @@ public:
       if (one.what != happening::step_done || one.step < 0
           || story_.steps[static_cast<std::size_t>(one.step)].what != deed::drain)
         continue;
-      wrong.examine(one.text.find("static topic") != one.text.npos ? 1 : 0);
+      wrong.examine(one.tag == event_tag::drain_refused ? 1 : 0);
       if (!reports_failed_step(one))
         wrong.add(one.at, one.who,
                   [&] { return one.who + " has a static topic, and was drained"; });

@@ -90,8 +90,11 @@ caf::error virtual_performance::operate(const step& what) {
     auto problem = operate_on(done, name);
     if (code_of(problem) == errc::config_invalid) return problem;
     const bool is_pending = !problem && disturbs(what.what, step_disturbs::sites);
-    tell(step_result(name, to_text(done) + (is_pending ? " as soon as the command succeeds" : ""),
-                     problem ? cafmq::sentence(problem) : ""));
+    auto told =
+      step_result(name, to_text(done) + (is_pending ? " as soon as the command succeeds" : ""),
+                  problem ? cafmq::sentence(problem) : "");
+    if (reason_of(problem) == error_reason::static_topic) told.tag = event_tag::drain_refused;
+    tell(std::move(told));
   }
   return {};
 }
@@ -247,29 +250,30 @@ void virtual_performance::elect_if_stuck(const std::string& broker, settling& so
 /// master waits for it. That replica keeps its log, and does not follow.
 bool virtual_performance::is_left_to_operator(const std::string& slave) {
   const auto status = status_of(cluster_.system, cluster_.broker(slave));
-  const auto says = [&](std::string_view words) {
-    return status && std::ranges::any_of(status->replication.problems, [=](const std::string& one) {
-             return one.find(words) != std::string::npos;
-           });
-  };
+  const auto conflict = status ? status->replication.conflict : log_conflict::none;
   const bool has_reason =
-    (says("nothing in common") && has_step(story_, {deed::wipe_disk, deed::power_cut}))
-    || (says("the master lacks acknowledged messages") && !is_long_running(story_)
+    (conflict == log_conflict::unrelated && has_step(story_, {deed::wipe_disk, deed::power_cut}))
+    || (conflict == log_conflict::stale_master && !is_long_running(story_)
         && has_step(story_, {deed::tear_disk, deed::power_cut}));
   return has_reason && was_away(slave, 30s, story_, {events_, now(), now()});
 }
 
 /// A broker refuses to start if a step took synced bytes from the end of its log. The operator
 /// accepts the loss, as the refusal describes.
-bool virtual_performance::accepts_loss(const std::string& broker, const std::string& refusal) {
+bool virtual_performance::accepts_loss(const std::string& broker, const caf::error& refusal) {
   const auto took_bytes = [&](const step& one) {
     return (one.what == deed::tear_disk || one.what == deed::damage_disk)
            && std::ranges::count(one.who, broker) > 0;
   };
-  if (refusal.find("/manifest") == std::string::npos
+  if (reason_of(refusal) != error_reason::store_incomplete
       || std::ranges::none_of(story_.steps, took_bytes))
     return false;
-  tell({{}, happening::said, broker, {}, {}, "the operator deletes the manifest: " + refusal});
+  tell({{},
+        happening::said,
+        broker,
+        {},
+        {},
+        "the operator deletes the manifest: " + cafmq::sentence(refusal)});
   cluster_.disk(broker).erase("manifest");
   return true;
 }

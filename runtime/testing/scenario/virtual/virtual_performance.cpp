@@ -264,7 +264,7 @@ caf::error virtual_performance::start(const std::string& name) {
       {{}, happening::said, name, {}, {}, "the operator restores the file: " + sentence(problem)});
     problem = cluster_.start(name);
   }
-  if (problem && accepts_loss(name, sentence(problem))) problem = cluster_.start(name);
+  if (problem && accepts_loss(name, problem)) problem = cluster_.start(name);
   stores_.forget_damage(name);
   if (problem) {
     not_started_ = name + " does not start: " + sentence(problem);

@@ -157,7 +157,7 @@ private:
                           const std::function<void(const std::string&)>& chosen);
   caf::error elect_by_hand(const std::string& broker);
   void elect_if_stuck(const std::string& broker, settling& so_far);
-  bool accepts_loss(const std::string& broker, const std::string& refusal);
+  bool accepts_loss(const std::string& broker, const caf::error& refusal);
   bool may_have_unrelated_logs() const;
   bool may_have_set_aside() const;
   bool resend_truncated(const std::string& replica);

@@ -140,7 +140,6 @@ void virtual_performance::correct_retentions() {
 /// Returns whether there was one.
 bool virtual_performance::read_corrupt_indexes() {
   if (!tier_mistakes_) return false;
-  const auto is_loss = [](const std::string& one) { return one.starts_with("the tier has lost"); };
   for (const auto& broker : mistakes().corrupt_indexes)
     for (int round = 0; round < 30; ++round, cluster_.system.advance(1s)) {
       const auto master = master_of(broker);
@@ -148,7 +147,7 @@ bool virtual_performance::read_corrupt_indexes() {
       last_look unused;
       look_at(cluster_.system, cluster_.broker(master), broker, unused);
       const auto status = status_of(cluster_.system, cluster_.broker(master));
-      if (status && round > 0 && std::ranges::none_of(status->store.problems, is_loss)) break;
+      if (status && round > 0 && !status->store.tier.has_lost_object) break;
     }
   return !mistakes().corrupt_indexes.empty();
 }
