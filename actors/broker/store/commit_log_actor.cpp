@@ -296,7 +296,7 @@ void commit_log_state::stop(caf::error reason) {
   close_burst();
   if (sealer) self->send_exit(sealer, caf::exit_reason::user_shutdown);
   if (file_worker) self->send_exit(file_worker, caf::exit_reason::user_shutdown);
-  if (!under_way) end_flusher();
+  end_flusher();
 }
 
 void commit_log_state::close() {

@@ -107,7 +107,7 @@ void commit_log_state::advance_copies(const copies_advanced& news) {
 }
 
 /// Nobody may sync the log's files while they change.
-caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected<void>()> change) {
+caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected<void>()> change, std::function<bool()> keeps_files) {
   close_burst();
   auto promise = self->make_response_promise<log_extent>();
   auto go_on = [=, this]() mutable {
@@ -120,13 +120,13 @@ caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected
     else
       promise.deliver(changed.error());
   };
-  log_changes.emplace_back(go_on);
+  log_changes.push_back({go_on, std::move(keeps_files)});
   continue_when_idle();
   return promise;
 }
 
 caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
-  return change_log([=, this]() -> caf::expected<void> {
+  const auto change = [=, this]() -> caf::expected<void> {
     // The next number may have been given already, in a log that went with its disk.
     const auto epoch = order.epoch == 0 ? parts.clock() : order.epoch;
     if (auto saved = store().set_acknowledges_all(order.rule != copy_rule::all_copies); !saved)
@@ -142,12 +142,13 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
     store().hold_back(order.rule == copy_rule::all_copies);
     if (order.rule != copy_rule::all_copies) tell_advanced(store().confirm(store().end()));
     return caf::unit;
-  });
+  };
+  return change_log(change, [] { return true; });
 }
 
 /// What waits for copies may be cut off now, or may be in the new master's log.
 caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
-  return change_log([=, this]() -> caf::expected<void> {
+  const auto change = [=, this]() -> caf::expected<void> {
     const auto end = store().end();
     const auto messages_end = store().messages_end();
     // The lost site has crashed, so its manifest may lack the last minute of acknowledgements.
@@ -176,7 +177,8 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
     search_stalls(); // what is set aside is reported at once
     report();
     return caf::unit;
-  });
+  };
+  return change_log(change, [=, this] { return store().keeps_files(how); });
 }
 
 caf::result<copy_appended> commit_log_state::take_retained(const append_retained& more) {

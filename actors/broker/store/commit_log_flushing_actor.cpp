@@ -18,12 +18,21 @@ constexpr std::int64_t page_bytes = 4096;
 /// for a flush, appends to that file wait, and the wait grows with the size of the flush.
 constexpr std::int64_t unsynced_bytes_max = std::int64_t{8} * 1024 * 1024;
 
+flush_job log_part_of(const flush_job& job) {
+  flush_job part;
+  part.log_files = job.log_files;
+  part.log_end = job.log_end;
+  part.checkpoint = job.checkpoint;
+  part.checkpoint_series = job.checkpoint_series;
+  return part;
+}
+
 } // namespace
 
 void commit_log_state::flush_tick() {
   close_burst(); // under load one is always open, and nothing of this can be done within it
   // A probe writes behind the end and syncs what the flusher syncs.
-  if (store().refusal() && !under_way) store().probe();
+  if (store().refusal() && !is_flushing()) store().probe();
   tell_change();
   tell_damage();
   report_repairs();
@@ -38,19 +47,23 @@ void commit_log_state::flush_tick() {
 
 void commit_log_state::flush_if_large() {
   if (!log_changes.empty()) return;
-  const bool thorough = store().bytes_since_checkpoint() > checkpoint_bytes_max;
+  const bool thorough = !checkpoint && store().bytes_since_checkpoint() > checkpoint_bytes_max;
   if (thorough || store().unsynced_bytes() > unsynced_bytes_max) flush(thorough);
 }
 
+/// A checkpoint of thousands of queues takes many seconds, and no sync of the log may wait for it.
+/// So the flusher does only the log's part of a thorough flush, and the checkpointer does the rest.
 void commit_log_state::flush(bool thorough) {
   if (under_way || ending || store().has_burst() || store().is_broken()) return;
+  thorough &= !checkpoint;
   log_flush_due = now() + config.flush_commit_log_thorough_interval;
   if (thorough) thorough_due = now() + config.flush_consume_queue_thorough_interval;
   auto job = std::make_shared<const flush_job>(store().start_flush(thorough));
   if (job->log_files.empty() && !thorough) return;
+  if (parts.home != nullptr && !checkpoint) parts.home->flush_begins();
   under_way = job;
-  if (parts.home != nullptr) parts.home->flush_begins();
-  make_request(self, flusher, caf::infinite, sync_files{job})
+  const auto part = job->thorough || checkpoint ? std::make_shared<const flush_job>(log_part_of(*job)) : job;
+  make_request(self, flusher, caf::infinite, sync_files{part})
     .then([=, this](const files_synced&) { finish(job, caf::error{}); },
           [=, this](const caf::error& why) { finish(job, why); });
 }
@@ -58,10 +71,30 @@ void commit_log_state::flush(bool thorough) {
 void commit_log_state::finish(std::shared_ptr<const flush_job> job, const caf::error& problem) {
   if (under_way != job) return; // its flusher died, and that was told before
   under_way = nullptr;
-  if (parts.home != nullptr) parts.home->flush_ends();
+  if (problem || !job->thorough) return take_flushed(*job, problem);
+  start_checkpoint(*job);
+  take_flushed(log_part_of(*job), {});
+}
+
+void commit_log_state::start_checkpoint(const flush_job& thorough) {
+  const auto job = std::make_shared<flush_job>(thorough);
+  job->log_files.clear(); // of two threads that sync one descriptor, only one sees its error
+  checkpoint = job;
+  if (!checkpointer) self->monitor(checkpointer = spawn_checkpointer(self->system(), where));
+  make_request(self, checkpointer, caf::infinite, sync_files{job})
+    .then([=, this](const files_synced&) { finish_checkpoint(job, caf::error{}); },
+          [=, this](const caf::error& why) { finish_checkpoint(job, why); });
+}
+
+void commit_log_state::finish_checkpoint(const std::shared_ptr<const flush_job>& job, const caf::error& problem) {
+  if (checkpoint == job) take_flushed(*std::exchange(checkpoint, nullptr), problem);
+}
+
+void commit_log_state::take_flushed(const flush_job& job, const caf::error& problem) {
+  if (parts.home != nullptr && !is_flushing()) parts.home->flush_ends();
   if (problem) log::error("flush-failed", sentence(problem));
   const bool waited = store().retention_waits();
-  store().finish_flush(*job, problem);
+  store().finish_flush(job, problem);
   if (waited && !store().retention_waits() && !ending) start_cleaning();
   tell_change();
   if (!problem)
@@ -79,7 +112,9 @@ void commit_log_state::start_flusher() {
 }
 
 void commit_log_state::end_flusher() {
+  if (is_flushing()) return;
   if (flusher) self->send_exit(flusher, caf::exit_reason::user_shutdown);
+  if (checkpointer) self->send_exit(checkpointer, caf::exit_reason::user_shutdown);
 }
 
 void commit_log_state::flusher_ended(const caf::error& why) {
@@ -87,6 +122,12 @@ void commit_log_state::flusher_ended(const caf::error& why) {
   if (under_way)
     finish(under_way, make_error(errc::io_error, "the flusher has died: " + sentence(why)));
   if (!ending) start_flusher();
+}
+
+void commit_log_state::checkpointer_ended(const caf::error& why) {
+  checkpointer = nullptr;
+  if (checkpoint)
+    finish_checkpoint(checkpoint, make_error(errc::io_error, "the checkpointer has died: " + sentence(why)));
 }
 
 caf::result<log_synced> commit_log_state::sync_now() {

@@ -255,9 +255,12 @@ void commit_log_state::finish_clean() {
 void commit_log_state::continue_when_idle() {
   if (sealing) return;
   if (!log_changes.empty()) close_burst();
-  if ((under_way || !deleter.is_idle()) && !log_changes.empty()) return;
-  for (const auto& change : std::exchange(log_changes, {}))
-    change();
+  while (!log_changes.empty()) {
+    if (under_way || !deleter.is_idle() || (checkpoint && !log_changes.front().keeps_files())) return;
+    const auto change = std::move(log_changes.front());
+    log_changes.pop_front();
+    change.run();
+  }
   if (std::exchange(is_clean_due, false) && !ending) self->send(self, continue_cleaning{});
 }
 

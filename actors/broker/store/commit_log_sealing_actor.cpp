@@ -35,10 +35,12 @@ void commit_log_state::child_ended(const caf::down_msg& down) {
     sealer = nullptr;
     tier_facts = nullptr;
     if (sealing && sealing->is_running) finish_clean();
+  } else if (checkpointer && down.source == checkpointer.address()) {
+    checkpointer_ended(down.reason);
   } else {
     flusher_ended(down.reason);
   }
-  if (ending && !flusher && !sealer && !file_worker) close();
+  if (ending && !flusher && !checkpointer && !sealer && !file_worker) close();
 }
 
 /// `then` when the sealer has run the job, unless the round is over by then.

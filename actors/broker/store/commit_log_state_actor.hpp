@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <vector>
+#include <deque>
 
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/replication_messages.hpp"
@@ -69,6 +70,7 @@ struct commit_log_state {
   commit_log_parts parts;
   placement where = placement::shared_thread;
   flusher_handle flusher;         // null: it has ended, and so will this actor
+  flusher_handle checkpointer; // writes queues and index; null: it is not running
   file_worker_handle file_worker; // null: it is not running
 
   /// Messages of the open burst, one batch after the other in the same topic.
@@ -96,10 +98,15 @@ struct commit_log_state {
   bool lacks_grants = false;         // the disk has refused the last ones
   repeat_window repeats;
   log_source_handle source;                       // lets slaves copy; null: there are none
-  std::vector<std::function<void()>> log_changes; // they wait for all background work
+  struct log_change {
+    std::function<void()> run;
+    std::function<bool()> keeps_files; // then it need not wait for a checkpoint
+  };
+  std::deque<log_change> log_changes; // they wait for background work
   topic_deleter deleter{*this};
 
   std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
+  std::shared_ptr<const flush_job> checkpoint; // the rest of a thorough flush; null: none
   log_waiters<caf::typed_response_promise<log_synced>> syncs;
   std::optional<caf::error> ending; // why this actor ends, once it is asked to
   bool refusing = false;            // what the log lines said last
@@ -168,9 +175,14 @@ struct commit_log_state {
   void flush_if_large();
   void flush(bool thorough);
   void finish(std::shared_ptr<const flush_job> job, const caf::error& problem);
+  void start_checkpoint(const flush_job& thorough);
+  void finish_checkpoint(const std::shared_ptr<const flush_job>& job, const caf::error& problem);
+  void take_flushed(const flush_job& job, const caf::error& problem);
+  bool is_flushing() const { return under_way || checkpoint; }
   void start_flusher();
   void end_flusher();
   void flusher_ended(const caf::error& why);
+  void checkpointer_ended(const caf::error& why);
 
   // Retention: commit_log_retention_actor.cpp.
   std::optional<wall_time_ms> confirmed_time() const;
@@ -238,7 +250,7 @@ struct commit_log_state {
   void settle_copies();
   void watch_copies();
   void advance_copies(const copies_advanced& news);
-  caf::result<log_extent> change_log(std::function<caf::expected<void>()> change);
+  caf::result<log_extent> change_log(std::function<caf::expected<void>()> change, std::function<bool()> keeps_files);
   caf::result<log_extent> lead(const lead_log& order);
   caf::result<log_extent> follow(const begin_copy& how);
   caf::result<copy_appended> take_retained(const append_retained& more);

@@ -261,6 +261,8 @@ public:
   caf::expected<void> lead(std::int64_t epoch);
   /// The log becomes a copy of another one; errors as `begin_copy` says.
   caf::expected<void> begin_copy(const cafmq::begin_copy& how);
+  /// Whether that removes no record, queue or epoch, so that a checkpoint in progress stays true.
+  bool keeps_files(const cafmq::begin_copy& how) const;
   /// Opens a burst with the next piece of the copy: whole records, the blank that ends a segment,
   /// or damaged bytes. Errors: invalid_parameter, when the log does not end where the piece begins;
   /// store_corrupt, when a record does not fit there: what came before it is taken;

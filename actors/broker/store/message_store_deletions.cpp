@@ -42,6 +42,12 @@ bool message_store::has_undone_deletion(const cafmq::begin_copy& how) const {
   });
 }
 
+bool message_store::keeps_files(const cafmq::begin_copy& how) const {
+  return !how.is_anew && how.keep_until >= visible_ && !how.epochs.empty()
+         && how.epochs.back().number >= contents_->epochs.newest() && !has_undone_deletion(how)
+         && std::ranges::all_of(how.deletions, [this](const auto& one) { return knows(one); });
+}
+
 /// The queues could be rebuilt from the log, but the topic's retained records may be gone.
 caf::expected<void> message_store::copy_afresh(cafmq::begin_copy how) {
   log::warn("log-cut-to-master", "this replica has deleted a topic that its master still has, so "

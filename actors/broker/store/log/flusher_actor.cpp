@@ -14,7 +14,12 @@ struct flusher_state {
   static inline const char* name = "flusher";
 };
 
-flusher_handle::behavior_type flusher_actor(flusher_handle::stateful_pointer<flusher_state> self) {
+struct checkpointer_state {
+  static inline const char* name = "checkpointer";
+};
+
+template <class State>
+flusher_handle::behavior_type flusher_actor(flusher_handle::stateful_pointer<State> self) {
   make_safe(self);
   return {
     [](const sync_files& request) -> caf::result<files_synced> {
@@ -24,11 +29,20 @@ flusher_handle::behavior_type flusher_actor(flusher_handle::stateful_pointer<flu
   };
 }
 
+template <class State>
+flusher_handle spawn_flusher_as(caf::actor_system& system, placement where) {
+  return where == placement::own_thread ? system.spawn<caf::detached>(flusher_actor<State>)
+                                        : system.spawn(flusher_actor<State>);
+}
+
 } // namespace
 
 flusher_handle spawn_flusher(caf::actor_system& system, placement where) {
-  return where == placement::own_thread ? system.spawn<caf::detached>(flusher_actor)
-                                        : system.spawn(flusher_actor);
+  return spawn_flusher_as<flusher_state>(system, where);
+}
+
+flusher_handle spawn_checkpointer(caf::actor_system& system, placement where) {
+  return spawn_flusher_as<checkpointer_state>(system, where);
 }
 
 } // namespace cafmq
