@@ -299,12 +299,15 @@ flush_job message_store::start_flush(bool thorough) {
 }
 
 void message_store::finish_flush(const flush_job& job, const caf::error& problem) {
-  const auto& [unwritten, derived] = *job.outcome;
+  auto& [unwritten, derived, manifest, listed] = *job.outcome;
   is_manifest_due_ |= (problem || unwritten) && job.manifest;
   if (problem) return repair_.fail_to_sync(problem, derived);
   if (unwritten) repair_.fail(unwritten);
   const bool is_thorough = job.thorough && !unwritten; // nothing vouches for what is in memory only
-  if (job.manifest && !is_manifest_due_) manifest_ = job.manifest->contents;
+  if (listed && !is_manifest_due_) {
+    manifest_ = std::move(manifest);
+    listed_ = std::move(listed);
+  }
   synced_ = std::max(synced_, std::min(job.log_end, visible_));
   if (is_thorough) {
     checkpoint_end_ = job.log_end;

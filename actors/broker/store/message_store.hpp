@@ -432,6 +432,8 @@ private:
   std::shared_ptr<metadata_roster> roster_ = std::make_shared<metadata_roster>();
   bool is_manifest_due_ = true;
   log_position listed_end_; ///< of the log when the queues were listed for it
+  log_position listed_begin_;
+  std::shared_ptr<const store_checkpoint_contents> listed_; ///< then; null: all must be listed
   log_position acknowledged_;
   bool is_restored_ = false;
   std::vector<std::string> remarks_;

@@ -118,14 +118,25 @@ void message_store::save_manifest_soon() {
     });
 }
 
-/// An idle store writes none.
+/// An idle store writes none, and a busy one lists only the queues that have changed.
 void message_store::add_manifest(flush_job& job) {
-  auto next = current_manifest();
-  if (visible_ != listed_end_ || is_manifest_due_) next.synced = list_contents(*contents_);
-  if (next == manifest_ && !is_manifest_due_) return;
+  auto synced = std::exchange(manifest_.synced, {}); // too long to copy and compare
+  flush_job::manifest_save save{manifest_file_, current_manifest()};
+  const bool is_same = save.contents == manifest_;
+  manifest_.synced = std::move(synced);
+  if (is_same && visible_ == listed_end_ && !is_manifest_due_) return;
+  save.changed = contents_->queues.take_changed();
+  auto& next = save.contents.synced;
+  if (auto former = std::exchange(listed_, nullptr); former && !is_manifest_due_ && listed_begin_ == begin()) {
+    next = list_contents(*contents_, save.changed);
+    if (next.end >= former->end) save.former = std::move(former); // it has the newest record
+  }
+  if (!save.former) next = list_contents(*contents_);
   is_manifest_due_ = false;
+  listed_begin_ = begin();
   listed_end_ = visible_;
-  job.manifest = {manifest_file_, std::move(next), manifest_file_->next_version()};
+  save.version = manifest_file_->next_version();
+  job.manifest = std::make_shared<const flush_job::manifest_save>(std::move(save));
 }
 
 caf::expected<void> message_store::set_acknowledges_all(bool all) {

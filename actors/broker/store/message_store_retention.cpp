@@ -334,7 +334,7 @@ caf::expected<void> message_store::remove_derived_files() {
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,
                                                   wall_time_ms now) {
   const auto retained = contents_->sealed.retained.snapshot();
-  for (const auto& queue : expiry_scope_.begin_round(*contents_, consumers)) {
+  for (const auto& queue : expiry_scope_.begin_round(*contents_, consumers, jumps_, now)) {
     const auto former = queue->units.min();
     const auto former_start = first_kept(*queue);
     move_start(*contents_, *queue, consumers, jumps_, now);

@@ -59,6 +59,7 @@ std::shared_ptr<stored_queue> queue_table::find_or_add(std::string_view topic, q
                                               file_bytes_);
   std::unique_lock lock{mutex_};
   ++additions_;
+  changed_.insert(added->name);
   return queues_.emplace(std::pair{std::string{topic}, queue.value}, std::move(added))
     .first->second;
 }
@@ -81,6 +82,27 @@ std::vector<std::shared_ptr<stored_queue>> queue_table::of_topic(std::string_vie
   return result;
 }
 
+std::vector<std::shared_ptr<stored_queue>> queue_table::with_prefix(std::string_view prefix) const {
+  const std::shared_lock lock{mutex_};
+  std::vector<std::shared_ptr<stored_queue>> result;
+  for (auto i = queues_.lower_bound(by_name::view{prefix, 0});
+       i != queues_.end() && i->first.first.starts_with(prefix); ++i)
+    result.push_back(i->second);
+  return result;
+}
+
+std::set<local_queue> queue_table::take_changed() {
+  for (const auto& name : changed_)
+    if (const auto queue = find(name.topic.value, name.id))
+      queue->units.on_next_change([this, own = &queue->name] { changed_.insert(*own); });
+  return std::exchange(changed_, {});
+}
+
+void queue_table::note_removed(stored_queue& queue) {
+  queue.units.on_next_change(nullptr);
+  changed_.insert(queue.name);
+}
+
 bool queue_table::has(std::string_view topic) const {
   std::shared_lock lock{mutex_};
   auto first = queues_.lower_bound(by_name::view{topic, 0});
@@ -89,6 +111,7 @@ bool queue_table::has(std::string_view topic) const {
 
 caf::expected<void> queue_table::clear() {
   detached queues{all(), std::string{queues_folder}};
+  for (const auto& queue : queues.queues) note_removed(*queue);
   std::unique_lock lock{mutex_};
   queues_.clear();
   lock.unlock();
@@ -119,6 +142,7 @@ queue_table::detached queue_table::detach_topic(std::string_view topic, log_posi
       ++i;
       continue;
     }
+    note_removed(*i->second);
     result.queues.push_back(i->second);
     const std::unique_lock lock{mutex_};
     i = queues_.erase(i);
@@ -138,8 +162,10 @@ caf::expected<void> queue_table::remove_files(detached& of) {
 void queue_table::attach(const detached& rest) {
   const std::unique_lock lock{mutex_};
   additions_ += rest.queues.size();
-  for (const auto& one : rest.queues)
+  for (const auto& one : rest.queues) {
     queues_.emplace(std::pair{one->name.topic.value, one->name.id.value}, one);
+    changed_.insert(one->name);
+  }
 }
 
 store_contents::store_contents(store_directory& place, const store_config& settings)

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include <set>
 
 #include "actors/broker/store/deleted_topics.hpp"
 #include "actors/broker/store/indexes/consume_queue.hpp"
@@ -65,6 +66,9 @@ public:
   std::shared_ptr<stored_queue> find_or_add(std::string_view topic, queue_id queue);
   std::vector<std::shared_ptr<stored_queue>> all() const;
   std::vector<std::shared_ptr<stored_queue>> of_topic(std::string_view topic) const;
+  std::vector<std::shared_ptr<stored_queue>> with_prefix(std::string_view prefix) const;
+  /// For the writer: the queues that were added, changed or removed since the last call.
+  std::set<local_queue> take_changed();
   /// For the writer: it grows when a queue is added.
   std::uint64_t additions() const { return additions_; }
   /// Whether the topic has a queue, and so may have messages in the log.
@@ -98,11 +102,14 @@ private:
     }
   };
 
+  /// Another thread may remove its files afterwards.
+  void note_removed(stored_queue& queue);
   caf::expected<void> remove_now(detached& queues);
 
   store_directory& directory_;
   std::int64_t file_bytes_;
   std::uint64_t additions_ = 0;
+  std::set<local_queue> changed_;
   mutable std::shared_mutex mutex_;
   std::map<std::pair<std::string, std::int32_t>, std::shared_ptr<stored_queue>, by_name> queues_;
 };

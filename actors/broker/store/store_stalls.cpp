@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <array>
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/duration_text.hpp"
@@ -116,7 +117,8 @@ std::vector<store_alert> find_stalls(const store_contents& contents,
     search.add({store_alert::overdue_timers, 1,
                 "timed messages are overdue by " + duration_text(now - next_timer)
                   + "; check that the broker accepts messages"});
-  for (const auto& queue : contents.queues.all())
+  for (const auto prefix : std::array<std::string_view, 3>{dead_letter_topic_prefix, retry_topic_prefix, schedule_topic})
+  for (const auto& queue : contents.queues.with_prefix(prefix))
     search.look_at(*queue);
   return search.take();
 }

@@ -217,6 +217,7 @@ caf::expected<std::vector<queue_unit>> consume_queue::read_files(std::int64_t fr
 }
 
 void consume_queue::append(queue_offset offset, std::span<const queue_unit> units) {
+  note_change();
   std::lock_guard lock{mutex_};
   if (min_ == end()
       && offset.value != end()) { // an empty queue begins where its first message says
@@ -319,6 +320,7 @@ caf::expected<void> consume_queue::write_out() {
 }
 
 caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit& unit) {
+  note_change();
   assert(offset >= min() && offset < max());
   if (auto written = overwrite(offset, unit); !written) return written;
   const std::lock_guard lock{mutex_};
@@ -329,6 +331,7 @@ caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit
 
 /// From the back to the front, so that the files never have a blank behind a unit.
 caf::expected<void> consume_queue::prepend(std::span<const queue_unit> units) {
+  note_change();
   const std::lock_guard files{files_mutex_};
   const auto from = min() + -std::ssize(units);
   if (min() == max()) {
@@ -402,6 +405,7 @@ caf::expected<queue_offset> consume_queue::first_at_or_behind(log_position posit
 
 caf::expected<void> consume_queue::truncate(log_position end) {
   if (end_position() <= end) return caf::unit;
+  note_change();
   const std::lock_guard files{files_mutex_};
   auto first_cut = first_at_or_behind(end);
   if (!first_cut) return first_cut.error();
@@ -453,6 +457,7 @@ caf::expected<void> consume_queue::begin_at(queue_offset offset) {
 }
 
 caf::expected<void> consume_queue::clear() {
+  note_change();
   const std::lock_guard files{files_mutex_};
   open_file_.reset();
   written_files_.clear();

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include <functional>
 
 #include "actors/broker/store/store_directory.hpp"
 #include "messages/ids.hpp"
@@ -82,6 +83,8 @@ public:
   caf::expected<void> remove_expired_files();
 
   // -- for the writer ----------------------------------------------------------------------------
+  /// Calls `observer` once, when the first or the last unit changes next.
+  void on_next_change(std::function<void()> observer) { observer_ = std::move(observer); }
   /// Where the record of the first unit lies. Pre: the queue is not empty.
   log_position min_position() const { return min_position_; }
   /// Adds units, at least one, from `offset` on. Pre: it is `max()`, or the queue is empty: then it
@@ -118,6 +121,9 @@ private:
 
   std::int64_t units_per_file() const { return file_bytes_ / queue_unit_bytes; }
   std::int64_t end() const { return tail_begin_ + static_cast<std::int64_t>(tail_.size()); }
+  void note_change() {
+    if (observer_) std::exchange(observer_, nullptr)();
+  }
   void forget_below(std::int64_t unit);
   std::optional<prepared_expiry> prepared_for(log_position begin) const;
   void mark_written(std::int64_t unit);
@@ -134,6 +140,7 @@ private:
   store_directory& directory_;
   std::string folder_;
   std::int64_t file_bytes_;
+  std::function<void()> observer_;
 
   /// Held while files change, and taken before `mutex_`. `append` does not need it.
   std::recursive_mutex files_mutex_;

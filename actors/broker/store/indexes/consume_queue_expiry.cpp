@@ -24,6 +24,7 @@ void consume_queue::prepare_expiry(log_position begin) {
 
 caf::expected<void> consume_queue::expire(log_position begin) {
   if (min() == max() || min_position_ >= begin) return caf::unit;
+  note_change();
   const auto first_kept = first_at_or_behind(begin);
   if (!first_kept) return first_kept.error();
   if (max() - *first_kept < static_cast<std::int64_t>(unwritten())) // a rebuilt queue has no files

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <vector>
+#include <set>
 
 #include "actors/broker/store/recovery/store_checkpoint.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
@@ -37,13 +38,18 @@ struct flush_job {
     std::shared_ptr<manifest_file> file;
     store_manifest contents;
     std::int64_t version = 0;
+    /// If set, `contents` lists only the `changed` queues, and the others are as they were here.
+    std::shared_ptr<const store_checkpoint_contents> former{};
+    std::set<local_queue> changed{};
   };
-  std::optional<manifest_save> manifest; ///< true when the rest is done
+  std::shared_ptr<const manifest_save> manifest; ///< true when the rest is done
 
   /// `sync` fills it in.
   struct result {
     caf::error unwritten;  ///< why a queue or the index is not complete in its files
     derived_files derived; ///< that it has tried to sync
+    store_manifest manifest; ///< with all queues
+    std::shared_ptr<const store_checkpoint_contents> listed; ///< a copy, as the next `former`
   };
   std::shared_ptr<result> outcome = std::make_shared<result>();
 };

@@ -178,24 +178,10 @@ caf::expected<void> restore_tables(store_contents& contents, const store_manifes
   return caf::unit;
 }
 
-} // namespace
-
-bool is_corrupt_in_place(const segmented_log& log, const log_gap& place) {
-  constexpr std::size_t sector_bytes = 512;
-  auto bytes = log.written(place.begin);
-  if (place.bytes() <= 0 || std::ssize(bytes) < place.bytes()) return false;
-  bytes = bytes.first(static_cast<std::size_t>(place.bytes()));
-  const auto one = check_record(bytes, body_check::header);
-  if (one.kind != record_kind::valid) return !restored_record(bytes, place.begin).empty();
-  return one.size == place.bytes() && one.record.position == place.begin
-         && has_checksum(bytes, one.record)
-         && std::search_n(bytes.begin(), bytes.end(), sector_bytes, 0) == bytes.end();
-}
-
-store_checkpoint_contents list_contents(const store_contents& contents) {
+store_checkpoint_contents list_queues(const store_contents& contents, const std::vector<std::shared_ptr<stored_queue>>& queues) {
   store_checkpoint_contents result;
   std::shared_ptr<stored_queue> newest;
-  for (const auto& queue : contents.queues.all()) {
+  for (const auto& queue : queues) {
     const auto& units = queue->units;
     if (units.max().value == 0) continue;
     const bool is_empty = units.min() == units.max();
@@ -211,6 +197,31 @@ store_checkpoint_contents list_contents(const store_contents& contents) {
   for (const auto& [begin, end] : contents.index.ranges())
     result.index_ends.push_back(end);
   return result;
+}
+
+} // namespace
+
+bool is_corrupt_in_place(const segmented_log& log, const log_gap& place) {
+  constexpr std::size_t sector_bytes = 512;
+  auto bytes = log.written(place.begin);
+  if (place.bytes() <= 0 || std::ssize(bytes) < place.bytes()) return false;
+  bytes = bytes.first(static_cast<std::size_t>(place.bytes()));
+  const auto one = check_record(bytes, body_check::header);
+  if (one.kind != record_kind::valid) return !restored_record(bytes, place.begin).empty();
+  return one.size == place.bytes() && one.record.position == place.begin
+         && has_checksum(bytes, one.record)
+         && std::search_n(bytes.begin(), bytes.end(), sector_bytes, 0) == bytes.end();
+}
+
+store_checkpoint_contents list_contents(const store_contents& contents) {
+  return list_queues(contents, contents.queues.all());
+}
+
+store_checkpoint_contents list_contents(const store_contents& contents, const std::set<local_queue>& queues) {
+  std::vector<std::shared_ptr<stored_queue>> found;
+  for (const auto& name : queues)
+    if (auto queue = contents.queues.find(name.topic.value, name.id)) found.push_back(std::move(queue));
+  return list_queues(contents, found);
 }
 
 caf::expected<std::vector<std::string>> check_inventory(store_contents& contents,

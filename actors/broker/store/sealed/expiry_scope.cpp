@@ -4,23 +4,26 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/broker/store/tier/tier_location.hpp"
+
 namespace cafmq {
 
 std::vector<std::shared_ptr<stored_queue>>
-expiry_scope::begin_round(const store_contents& contents, const consumer_positions& consumers) {
+expiry_scope::begin_round(const store_contents& contents, const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now) {
   const auto former = std::exchange(last_, std::nullopt);
   const bool was_finished = std::exchange(is_finished_, false);
-  // In a tier, all topics age.
-  if (contents.has_tier() || contents.sealed.tier.catalog()->sequence != 0)
-    return contents.queues.all();
   auto aging = consumers.compacted();
   for (const auto& [topic, retention] : consumers.retentions())
     aging.insert(topic);
   for (const auto& file : contents.sealed.retained.files())
     for (const auto& section : file->sections())
       aging.insert(section.queue.topic);
-  last_ = inputs{contents.log.begin(), contents.config.file_reserved_time,
-                 contents.queues.additions(), std::move(aging)};
+  const auto retention = consumers.retention({}, contents.config);
+  const auto catalog = contents.sealed.tier.catalog();
+  for (const auto& one : catalog->queues)
+    if (one.first < one.end && clock.has_expired(one.last_time, now, retention.count()))
+      aging.insert(one.queue.topic);
+  last_ = inputs{contents.log.begin(), retention, contents.queues.additions(), std::move(aging), catalog, lacks_tier_location(contents)};
   if (!was_finished || last_ != former) return contents.queues.all();
   std::vector<std::shared_ptr<stored_queue>> result;
   for (const auto& topic : last_->aging)

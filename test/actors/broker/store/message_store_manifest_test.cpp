@@ -190,4 +190,29 @@ TEST_CASE("manifest: the text keeps every field, and a changed byte is noticed")
   }
 }
 
+TEST_CASE_FIXTURE(retention_stage, "manifest: a checkpoint lists the changed queues, and saves all") {
+  const auto listed_by_writer = [&] {
+    const auto job = store->start_flush(true);
+    REQUIRE(sync(job));
+    store->finish_flush(job, {});
+    const auto saved = read_manifest(directory.read_small(manifest_path)->value_or(""));
+    CHECK((saved.value_or(store_manifest{}).synced == list_contents(*store->contents())));
+    return job.manifest ? job.manifest->contents.synced.queues.size() : 0;
+  };
+  for (const auto* topic : {"a", "c", "e"})
+    put(topic, "x");
+  CHECK(listed_by_writer() == 3);
+  CHECK(listed_by_writer() == 0);
+  for (const auto* topic : {"c", "b", "c", "b"}) {
+    put(topic, "x");
+    CHECK(listed_by_writer() == 1);
+  }
+  REQUIRE(store->remove_topic({"c"}));
+  CHECK(listed_by_writer() == 3);
+  put("a", "x");
+  static_cast<void>(store->start_flush(true)); // it never runs
+  put("e", "x");
+  CHECK(listed_by_writer() == 3);
+}
+
 } // namespace message_store_manifest_test

@@ -12,7 +12,7 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   expiry_scope scope;
   topic_retentions own;
   const auto visited = [&] {
-    const auto queues = scope.begin_round(*store->contents(), consumer_positions{groups, own});
+    const auto queues = scope.begin_round(*store->contents(), consumer_positions{groups, own}, {}, now);
     scope.finish_round();
     return queues.size();
   };
@@ -25,9 +25,22 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   CHECK(visited() == 2);
   CHECK(visited() == 1);
   own.clear();
-  scope.begin_round(*store->contents(), consumer_positions{groups}); // and fails
+  scope.begin_round(*store->contents(), consumer_positions{groups}, {}, now); // and fails
   CHECK(visited() == 2);
   CHECK(visited() == 0);
+
+  tier_catalog catalog;
+  auto& uploaded = catalog.queues.emplace_back();
+  uploaded.queue = {{"orders"}, {0}};
+  uploaded.end = {1};
+  uploaded.last_time = now;
+  catalog.sequence = 1;
+  store->contents()->sealed.tier.set_catalog(catalog);
+  CHECK(visited() == 2);
+  CHECK(visited() == 0);
+  now += 400 * day_ms;
+  CHECK(visited() == 2);
+  CHECK(visited() == 1);
 }
 
 } // namespace expiry_scope_test
