@@ -11,8 +11,11 @@ namespace cafmq {
 /// Which groups have read which topics, so that a change of one need not visit all of the others.
 class topic_readers {
 public:
-  void add(const group_name& group, const topic_name& topic) {
-    if (topics_[group].insert(topic).second) groups_[topic].insert(group);
+  /// Returns how many topics the group has read.
+  std::size_t add(const group_name& group, const topic_name& topic) {
+    auto& topics = topics_[group];
+    if (topics.insert(topic).second) groups_[topic].insert(group);
+    return topics.size();
   }
   std::set<topic_name> topics_of(const group_name& group) const {
     const auto found = topics_.find(group);
@@ -22,6 +25,7 @@ public:
     const auto found = groups_.find(topic);
     return found == groups_.end() ? std::set<group_name>{} : found->second;
   }
+  bool has_readers(const topic_name& topic) const { return groups_.contains(topic); }
   /// Returns the topics that it has read.
   std::set<topic_name> remove(const group_name& group) { return unlink(group, topics_, groups_); }
   void remove(const topic_name& topic) { unlink(topic, groups_, topics_); }

@@ -18,6 +18,7 @@ void store_starts(pointer self, const group_name& group,
   if (starts.empty() || (entry != entries.end() && entry->second.is_closed)) return;
   self->send(self->state.parts.metadata_store, save_offsets{group, starts});
   if (entry == entries.end() || !(entry->second.consumers || entry->second.is_loading)) return;
+  self->state.groups->used.add_queues(group, starts);
   with_group(self, group, [=](const caf::expected<consumer_group_handle>& actor) {
     if (actor) self->send(*actor, merge_progress{{{group, starts}}});
   });

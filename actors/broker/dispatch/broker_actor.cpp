@@ -48,6 +48,7 @@ void take_tick(pointer self) {
   save_topics_when_due(self);
   resume_deletions(self);
   tend_duty(self);
+  end_retired_queues(self);
   tend_delays(self);
   tend_transactions(self);
   tend_drain(self);
@@ -264,6 +265,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::groups, find_group),
     while_serving(self, service::groups, list_broadcasters),
     while_serving(self, service::writing, take_topic_removal),
+    [=](const unlisted_topic_claimed& by) { self->state.groups->used.add_all(by.group); },
     [=](const filters_due& due) { save_filters(self, due.group); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
     while_serving(self, service::reading, grant_read),

@@ -93,7 +93,7 @@ void end_change(pointer self) {
   const auto& duty = desk.now.duty;
   if (duty == broker_duty::following || duty == broker_duty::joining) {
     abandon_topic_changes(self, not_the_master(self->state));
-    end_all_queues(self); // waiting pulls go on where the master is
+    retire_queues(self); // waiting pulls go on where the master is
   }
   tend_drain(self);
   renew_registration(self);

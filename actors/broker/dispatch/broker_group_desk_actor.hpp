@@ -11,6 +11,7 @@
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/support/rate_meter.hpp"
+#include "actors/broker/dispatch/used_topics.hpp"
 
 namespace cafmq::front_door {
 
@@ -37,6 +38,7 @@ struct group_desk {
     std::uint64_t producer_joins = 0; ///< that `producers` was given
     std::optional<caf::actor_clock::time_point> filters_stored{};
     std::optional<std::vector<subscription>> unsaved_filters{}; ///< until `filters_due`
+    bool was_joined = false; ///< so `consumers` may have members
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
@@ -52,6 +54,8 @@ struct group_desk {
   std::uint64_t revision = 1;                     ///< grows when `on_disk` changes
   std::map<caf::actor_addr, group_name> by_actor; ///< the monitored actors of `entries`
   std::set<group_name> producing;                 ///< the entries that have `producers`
+  std::set<group_name> loading; ///< the entries whose stored topics are not in `used` yet
+  used_topics used; ///< by `entries`
   /// Settings on their way to the disk, on which further changes build.
   struct unsaved_settings {
     group_settings settings;
@@ -75,18 +79,23 @@ struct group_desk {
   }
 };
 
+/// Before a group's actor gets this.
+void note_used_topics(const state& broker, const group_progress& progress);
+
 /// Goes on with the group's actor, once it is made. Pre: there is none.
 void await_group(pointer self, const group_name& group,
                  std::function<void(const caf::expected<consumer_group_handle>&)> go_on);
 
 /// Calls `pass(delegator, actor)` with the group's actor, which is made first where there is none.
-template <class Reply, class Pass>
-caf::result<Reply> with_group_actor(pointer self, const group_name& group, Pass pass) {
+template <class Reply, class Request, class Pass>
+caf::result<Reply> with_group_actor(pointer self, const Request& request, Pass pass) {
+  const auto& group = request.group;
   auto& broker = self->state;
   if (!broker.groups->entries.contains(group) && broker.groups->entries.size() >= groups_max)
     return too_many(broker, "groups");
   auto& entry = broker.groups->entries[group];
   if (entry.is_closed) return being_deleted(broker, group);
+  broker.groups->used.add(request);
   if (entry.consumers) return pass(*self, entry.consumers);
   if (std::ssize(entry.waiting) >= broker.config.group_members_max)
     return too_many(broker, "requests waiting for group " + group.value);
@@ -103,7 +112,7 @@ caf::result<Reply> with_group_actor(pointer self, const group_name& group, Pass 
 template <class Reply, class Request>
 caf::result<Reply> to_group(pointer self, const Request& request) {
   return with_group_actor<Reply>(
-    self, request.group, [request](auto& delegator, const consumer_group_handle& group) mutable {
+    self, request, [request](auto& delegator, const consumer_group_handle& group) mutable {
       return delegator.delegate(caf::actor_cast<typed_handle<Reply(Request)>>(group),
                                 std::move(request));
     });

@@ -104,10 +104,13 @@ group_config config_of(const state& broker, const group_name& group) {
 }
 
 void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
-  auto before = self->state.groups->on_disk;
-  for (const auto& [group, settings] : groups)
-    before.try_emplace(group);
-  self->state.groups->set_groups(std::move(groups));
+  auto& desk = *self->state.groups;
+  auto before = std::exchange(desk.on_disk, {});
+  desk.set_groups(std::move(groups));
+  for (const auto& [group, settings] : desk.on_disk)
+    if (const auto [former, is_new] = before.try_emplace(group);
+        !is_new && former->second == settings && former->second.observed == settings.observed)
+      before.erase(former);
   note_group_changes(self, before);
 }
 
@@ -142,6 +145,7 @@ void merge_into_groups(pointer self, const merge_progress& theirs) {
       remember_group(self, progress.group);
     auto found = broker.groups->entries.find(progress.group);
     if (found == broker.groups->entries.end()) continue;
+    note_used_topics(broker, progress);
     merge_progress its{{progress}, theirs.is_newer};
     // The topic may have been made again here, while the other member went on with the former one.
     std::erase_if(its.groups.front().offsets, [&](const queue_position& position) {
@@ -175,7 +179,7 @@ void gather_commits(pointer self, std::function<void()> then) {
     if (--*open == 0) then();
   };
   for (const auto& [group, entry] : self->state.groups->entries) {
-    if (!entry.consumers) continue;
+    if (!entry.consumers || !entry.was_joined) continue;
     ++*open;
     make_request(self, entry.consumers, commit_patience, get_group_summary{true})
       .then([=](const group_summary&) { close_one(); }, [=](const caf::error&) { close_one(); });
@@ -239,6 +243,8 @@ void end_groups(pointer self, const caf::error& why) {
   }
   self->state.groups->entries.clear();
   self->state.groups->by_actor.clear();
+  self->state.groups->loading.clear();
+  self->state.groups->used = {};
   self->state.groups->producing.clear();
 }
 

@@ -24,6 +24,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
+#include "messages/lite.hpp"
 
 namespace cafmq::front_door {
 
@@ -32,6 +33,7 @@ namespace {
 /// The group's offsets were read, or cannot be read: those who waited go on.
 void loaded(pointer self, const group_name& group, const caf::expected<group_progress>& stored) {
   auto& broker = self->state;
+  broker.groups->loading.erase(group);
   auto known = broker.groups->entries.find(group);
   if (known == broker.groups->entries.end() || !known->second.is_loading) return; // all have ended
   auto& entry = known->second;
@@ -40,6 +42,7 @@ void loaded(pointer self, const group_name& group, const caf::expected<group_pro
   if (auto refused = check_duty(broker, service::groups)) {
     made = std::move(refused);
   } else if (stored) {
+    note_used_topics(broker, *stored);
     entry.consumers = broker.parts.make_consumer_group(self->system(), *stored,
                                                        caf::actor_cast<group_host_handle>(self));
     self->monitor(entry.consumers);
@@ -89,12 +92,21 @@ const consumer_group_handle* living(const state& broker, const group_name& group
 
 } // namespace
 
+void note_used_topics(const state& broker, const group_progress& progress) {
+  auto& used = broker.groups->used;
+  used.add_queues(progress.group, progress.offsets);
+  used.add_queues(progress.group, progress.owners);
+  for (const auto& one : progress.popped)
+    used.add(progress.group, stored_queue_of(one.queue).topic);
+}
+
 void await_group(pointer self, const group_name& group,
                  std::function<void(const caf::expected<consumer_group_handle>&)> go_on) {
   auto& entry = self->state.groups->entries[group];
   if (entry.is_closed) return go_on(being_deleted(self->state, group));
   entry.waiting.push_back(std::move(go_on));
   if (std::exchange(entry.is_loading, true)) return;
+  self->state.groups->loading.insert(group);
   save_and_load(self, group);
 }
 
@@ -149,6 +161,8 @@ caf::result<group_joined> join_consumers(pointer self, const join_consumer_group
   joining.notifies_members = settings == nullptr || settings->notifies_members;
   const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto result = to_group<group_joined>(self, joining);
+  if (const auto entry = broker.groups->entries.find(request.group); entry != broker.groups->entries.end())
+    entry->second.was_joined = true;
   note_subscriptions(self, request);
   note_broadcast_join(self, request, sender);
   return result;
@@ -167,6 +181,7 @@ void take_release(pointer self, const release_queues& notice) {
   auto kept = notice;
   for (auto& position : kept.queues)
     if (!is_in_open_topic(broker, position)) position.offset = no_offset;
+  if (settings_of(broker, notice.group) != nullptr) broker.groups->used.add_queues(notice.group, notice.queues);
   if (const auto* group = living(broker, notice.group)) {
     self->delegate(*group, std::move(kept));
   } else if (settings_of(broker, notice.group) != nullptr) {
@@ -293,8 +308,13 @@ void remember_group(pointer self, const group_name& group) {
 void forget_offsets_in(pointer self, const topic_name& topic) {
   auto& broker = self->state;
   self->send(broker.parts.metadata_store, forget_offsets{topic, {}});
-  forget_broadcast_positions(broker, topic);
-  for (auto& [group, entry] : broker.groups->entries) {
+  auto groups = broker.groups->used.groups_of(topic);
+  groups.insert(broker.groups->loading.begin(), broker.groups->loading.end());
+  for (const auto& group : groups) {
+    const auto found = broker.groups->entries.find(group);
+    if (found == broker.groups->entries.end()) continue;
+    auto& entry = found->second;
+    forget_broadcast_positions(broker, group, topic);
     if (entry.consumers)
       self->send(entry.consumers, forget_topic{topic});
     else if (entry.is_loading) // behind the commits that wait already

@@ -33,6 +33,7 @@ struct queue_desk {
   /// By topic and queue id; null where nobody needed the queue yet, or it died.
   std::unordered_map<topic_name, std::vector<message_queue_handle>> actors;
   std::int32_t living = 0;
+  std::vector<message_queue_handle> retired;
 
   struct held_send {
     send_batch batch; ///< its charge limits how many there are
@@ -175,6 +176,14 @@ caf::result<Reply> ask_queue(pointer self, const Query& query) {
   auto queue = queue_actor(self, *topic, query.queue);
   if (!queue) return queue.error();
   return self->delegate(*queue, query);
+}
+
+void end_retired(pointer self, std::size_t count_max) {
+  for (auto& rest = self->state.queues->retired; count_max > 0 && !rest.empty(); --count_max) {
+    self->demonitor(rest.back().address());
+    self->send_exit(rest.back(), caf::exit_reason::user_shutdown);
+    rest.pop_back();
+  }
 }
 
 } // namespace
@@ -344,9 +353,26 @@ void end_queues(pointer self, const topic_name& topic) {
 }
 
 void end_all_queues(pointer self) {
-  auto& actors = self->state.queues->actors;
-  while (!actors.empty())
-    end_queues(self, topic_name{actors.begin()->first});
+  retire_queues(self);
+  end_retired(self, SIZE_MAX);
+}
+
+void retire_queues(pointer self) {
+  auto& desk = *self->state.queues;
+  while (!desk.actors.empty()) {
+    auto& [topic, handles] = *desk.actors.begin();
+    if (!was_pulled(self->state, topic))
+      for (auto& handle : std::exchange(handles, {}))
+        if (handle) desk.retired.push_back(std::move(handle));
+    end_queues(self, topic_name{topic});
+  }
+  desk.living = 0;
+  end_retired_queues(self);
+}
+
+void end_retired_queues(pointer self) {
+  constexpr std::size_t per_step = 1'000;
+  end_retired(self, per_step);
 }
 
 bool bury_queue(pointer self, const caf::actor_addr& who) {

@@ -138,7 +138,7 @@ caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& 
   // A held pop must not create its group, which may be about to arrive from another broker.
   if (grant->policy.is_held) return self->delegate(reader, granted<Request>{request, grant});
   return with_group_actor<Reply>(
-    self, request.group, [=](auto& delegator, const consumer_group_handle& group) {
+    self, request, [=](auto& delegator, const consumer_group_handle& group) {
       return delegator.delegate(reader, granted<Request>{request, grant, group});
     });
 }
@@ -346,6 +346,8 @@ void revoke_reads(const state& broker, const topic_name& topic) {
 }
 
 void revoke_all_reads(const state& broker) { broker.reads->topics.clear(); }
+
+bool was_pulled(const state& broker, const topic_name& topic) { return broker.reads->pulled.has_readers(topic); }
 
 void end_readers(pointer self) {
   for (const auto& [group, reader] : std::exchange(self->state.reads->readers, {}))

@@ -30,6 +30,8 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
 void note_topic_change(pointer self, const topic_name& topic);
 void revoke_reads(const state& broker, const topic_name& topic);
 void revoke_all_reads(const state& broker);
+/// False: no pull waits in its queues.
+bool was_pulled(const state& broker, const topic_name& topic);
 
 void end_readers(pointer self);
 /// False when the dead actor was not a reader.

@@ -62,7 +62,7 @@ using inbox = extended_handle<
   transactions_checked(find_producer), read_granted(get_read_grant),
   unfinished_messages(check_barrier), other_demands(exchange_demands),
   lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor), void(filters_due),
-  void(layout_reminder), void(tick)>;
+  void(layout_reminder), void(unlisted_topic_claimed), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;

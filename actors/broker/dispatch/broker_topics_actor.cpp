@@ -155,8 +155,8 @@ void run_deletion(pointer self, const topic_name& topic) {
 std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics) {
   auto desk = std::make_shared<topic_desk>();
   desk->journal = std::move(topics);
-  for (const auto& topic : desk->journal.table().all())
-    if (awaits_deletion(topic)) desk->marked.insert(topic.topic);
+  for (const auto& [name, topic] : desk->journal.table().by_name())
+ if (awaits_deletion(topic)) desk->marked.insert(name);
   return desk;
 }
 
@@ -297,20 +297,27 @@ void reconfigure_topics(pointer self, const std::function<void()>& then) {
 
 void learn_topics(pointer self, topics_document topics) {
   auto& broker = self->state;
-  const auto before = topics_of(broker).all();
+  const auto former = broker.topics;
   const auto version = topics.version;
   topic_table table{broker.config, version, std::move(topics.topics), broker.parts.clock()};
   const auto is_saved = table.version() == version;
   end_topic_changes(self, check_duty(broker, service::writing));
   broker.topics = make_topic_desk({std::move(table), is_saved});
-  for (const auto& topic : before) {
-    const auto* now = topics_of(broker).find(topic.topic);
-    if (now == nullptr || now->created != topic.created) end_queues(self, topic.topic);
-    if (now == nullptr) topic_became(self, topic.topic);
+  const auto& before = former->journal.table();
+  std::vector<topic_name> changed;
+  for (const auto& [name, topic] : before.by_name()) {
+    const auto* now = topics_of(broker).find(name);
+    if (now == nullptr || now->created != topic.created) end_queues(self, name);
+    if (now == nullptr || *now != topic)
+      changed.push_back(name);
+    else if (type_of(topic) == message_type::fifo)
+      broker.layouts->refresh(name); // another master must confirm its layout again
   }
-  for (const auto& topic : topics_of(broker).all())
-    topic_became(self, topic.topic);
-  announce_topics(self);
+  for (const auto& [name, topic] : topics_of(broker).by_name())
+    if (before.find(name) == nullptr) changed.push_back(name);
+  for (const auto& name : changed)
+    topic_became(self, name);
+  changed.empty() ? announce_topics(self, {}) : announce_topics(self);
 }
 
 void learn_topics(pointer self, const topic_changes& changes) {

@@ -101,6 +101,7 @@ public:
   std::size_t size() const { return topics_.size(); }
   /// The whole table, sorted by name.
   std::vector<topic_config> all() const;
+  const std::map<topic_name, topic_config>& by_name() const { return topics_; }
 
 private:
   caf::expected<topic_config> apply_one(const set_topic& change, wall_time_ms now);

@@ -19,6 +19,8 @@ struct lane_ports {
   /// The group's waiting pulls in this topic get an empty response.
   std::function<void(const group_name&, const topic_name&)> end_pulls;
   std::function<group_reader_handle(const group_name&)> reader_of;
+  /// The group is about to get offsets in this topic.
+  std::function<void(const group_name&, const topic_name&)> note_topic;
 };
 
 /// A consumer of a family asks for messages.

@@ -246,6 +246,7 @@ prepare_lane preparation_of(pointer self, const lane_round& round, const group_n
       std::ranges::find_if(stored.periods, [&](const auto& one) { return one.waits_for(lane); });
     if (topic == nullptr || topic->created != stored.topic_created || first == stored.periods.end())
       continue;
+    self->ports.note_topic(lane, name);
     if (family.is_inactive(lane)) result.handed_over.insert(name);
     for (local_queue queue{name, {0}}; queue.id.value < topic->read_queues; ++queue.id.value) {
       result.starts.push_back({queue, first->offset_in(queue.id), {topic->created, 0}});

@@ -53,6 +53,11 @@ struct group_skipped {
   std::vector<skipped_range> ranges;
 };
 
+/// A member has claimed a queue of a topic that its group does not subscribe to. Claims do not pass the broker.
+struct unlisted_topic_claimed {
+  group_name group;
+};
+
 using read_host_handle =
   typed_handle<read_granted(get_read_grant), unfinished_messages(check_barrier),
                other_demands(exchange_demands)>;
@@ -86,6 +91,7 @@ CAFMQ_LOCAL_MESSAGE(cafmq::get_read_grant)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_granted)
 CAFMQ_LOCAL_MESSAGE(cafmq::check_barrier)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_skipped)
+CAFMQ_LOCAL_MESSAGE(cafmq::unlisted_topic_claimed)
 CAFMQ_LOCAL_MESSAGE(cafmq::exchange_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::other_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pull_messages>)

@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "support/broker_stage.hpp"
+#include "actors/broker/dispatch/used_topics.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
 
 namespace cafmq::broker_groups_actor_test {
 namespace {
@@ -123,6 +125,29 @@ TEST_CASE_FIXTURE(with_groups,
   CHECK(seen->forgotten == std::vector<topic_name>{{"orders"}});
   CHECK(stored().empty());
   CHECK(system.ask<group_progress>(metadata, load_offsets{{"without an actor"}})->offsets.empty());
+}
+
+TEST_CASE_FIXTURE(with_groups, "broker: only the groups that have used a topic hear of its deletion") {
+  const auto is_told = [&](const char* name) {
+    if (!show(name)) REQUIRE(create(topic(name)));
+    seen->forgotten.clear();
+    REQUIRE(system.ask<topic_deleted>(broker, delete_topic{{name}}));
+    return !seen->forgotten.empty();
+  };
+  REQUIRE(create(topic("orders")));
+  system.send(metadata, save_offsets{{"g"}, commit(5).positions});
+  auto request = joining();
+  request.subscriptions = {subscription{{"subscribed"}, "*"}};
+  REQUIRE(system.ask<group_joined>(broker, request));
+  CHECK_FALSE(is_told("other"));
+  for (const auto* name : {"orders", "subscribed", "subscribed", "%RETRY%g"})
+    CHECK(is_told(name));
+  SUBCASE("a claim") { system.send(broker, unlisted_topic_claimed{{"g"}}); }
+  SUBCASE("too many topics") {
+    for (std::size_t i = 0; i < used_topics::per_group_max; ++i)
+      system.send(broker, release_queues{{"g"}, {"c"}, {{{{std::to_string(i)}, {0}}, {0}}}});
+  }
+  CHECK(is_told("other"));
 }
 
 TEST_CASE_FIXTURE(with_groups, "broker: a commit that waits for its group is lost with its topic") {
