@@ -282,6 +282,19 @@ void describe_next(pointer self, const round_pointer& round) {
   });
 }
 
+/// Each round that ends begins the next one.
+void poll_next_family(pointer self) {
+  const auto& all = self->table.families();
+  if (self->polled && self->broker.duty() == broker_duty::leading)
+    for (auto next = all.upper_bound(*self->polled); next != all.end(); ++next) {
+      const auto family = next->second;
+      if (next->first != family->parent || state_of(self, *family)->has_round) continue;
+      self->polled = family->parent;
+      return apply_lanes(self, family->parent, [self] { poll_next_family(self); });
+    }
+  self->polled.reset();
+}
+
 } // namespace
 
 void apply_lanes(pointer self, const group_name& group, const std::function<void()>& then) {
@@ -306,8 +319,10 @@ void lane_coordinator::tend() {
     self->published->clear_activities();
     return self->states.clear();
   }
-  for (const auto& [group, family] : self->table.families())
-    if (group == family->parent) apply_lanes(self, group, {});
+  constexpr int rounds_at_once = 16;
+  if (!self->polled) self->polled.emplace();
+  for (int i = 0; i < rounds_at_once; ++i)
+    lanes::poll_next_family(self);
 }
 
 void lane_coordinator::apply(const group_name& group, const std::function<void()>& then) {

@@ -46,6 +46,7 @@ bool needs_round(pointer self, const ordered_pointer& topic) {
 
 void end_layout_round(pointer self, const ordered_pointer& topic, std::string problem = {}) {
   if (!problem.empty()) self->peers.use_next_name_server(); // another may know more
+  if (!problem.empty()) self->with_problem.insert(topic->name);
   topic->problem = std::move(problem);
   const auto rest = shortest_layout_rest * (1 << topic->idle_rounds);
   topic->idle_rounds = std::min(topic->idle_rounds + 1, layout_rest_doublings);
@@ -127,11 +128,31 @@ void begin_layout_round(pointer self, const ordered_pointer& topic) {
   });
 }
 
+/// A topic that changes is checked at once. So a tick checks all only if the broker has changed, or is being drained.
+void check_shares(pointer self) {
+  constexpr std::size_t topics_per_tick = 128;
+  topic_config any;
+  any.perm = permission::read_write;
+  const std::pair current{self->broker.duty(), self->ports.is_writable(any)};
+  auto count = self->topics.size();
+  if (std::exchange(self->checked_as, current) == current && self->broker.config().drain_to.empty())
+    count = std::min(count, topics_per_tick);
+  for (auto next = self->topics.upper_bound(self->last_checked); count > 0; --count, ++next) {
+    if (next == self->topics.end()) next = self->topics.begin();
+    self->last_checked = next->first;
+    if (needs_round(self, next->second)) want_round(self, next->second);
+  }
+}
+
 /// The first topic with a problem is compared until it has none.
 void report_layout_problem(pointer self) {
   std::string text;
-  for (const auto& [name, topic] : self->topics) {
-    if (topic->problem.empty() || !leads_topic(self, topic)) continue;
+  std::erase_if(self->with_problem, [&](const topic_name& name) {
+    return !self->topics.contains(name) || self->topics.at(name)->problem.empty();
+  });
+  for (const auto& name : self->with_problem) {
+    const auto& topic = self->topics.at(name);
+    if (!leads_topic(self, topic)) continue;
     if (topic->idle_rounds == layout_rest_doublings)
       text = "FIFO topic " + name.value + " " + topic->problem;
     want_round(self, topic);
@@ -200,8 +221,7 @@ void layout_coordinator::refresh(const topic_name& name) {
 
 void layout_coordinator::tend() {
   auto* const self = state_.get();
-  for (const auto& [name, topic] : self->topics)
-    if (layouts::needs_round(self, topic)) want_round(self, topic);
+  layouts::check_shares(self);
   layouts::report_layout_problem(self);
   if (++self->ticks % layouts::ticks_per_comparison != 0 || self->topics.empty()) return;
   auto next = self->topics.upper_bound(self->last_compared);

@@ -38,6 +38,9 @@ struct coordinator_state {
   broker_peers& peers;
   layout_ports ports;
   std::map<topic_name, ordered_pointer> topics{};
+  std::set<topic_name> with_problem{}; ///< and some that have none any more
+  topic_name last_checked{};
+  std::pair<broker_duty, bool> checked_as{}; ///< the role, and whether the broker was writable
   topic_name last_compared{};
   std::uint32_t ticks = 0;
   std::map<std::uint64_t, std::function<void()>> reminders{};
