@@ -15,7 +15,7 @@ namespace cafmq {
 namespace {
 
 void sort_unique(std::vector<topic_name>& names) {
-  std::sort(names.begin(), names.end());
+  if (!std::ranges::is_sorted(names)) std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
 }
 
@@ -75,11 +75,13 @@ bool route_table::can_add_changes(const register_replica& replica) const {
   const auto found = brokers_.find(broker.broker);
   if (found == brokers_.end()) return false;
   const auto& named = found->second;
+  if (broker.broker_id != 0 && named.topics_from == 0) return true; // its topics do not count
+  const bool is_current = named.version == replica.since && !named.is_edited;
+  const auto is_own = [&](const auto& one) { return one.second == broker.store_id; };
   const auto store = named.stores.find(broker.broker_id);
-  if (store == named.stores.end() || store->second != broker.store_id) return false;
-  return !tells_topics(named, broker)
-         || (named.version == replica.since && named.topics_from == broker.broker_id
-             && !named.is_edited);
+  if (store == named.stores.end() || !is_own(*store)) // a slave may have taken over
+    return broker.broker_id == 0 && is_current && std::ranges::any_of(named.stores, is_own);
+  return !tells_topics(named, broker) || (is_current && named.topics_from == broker.broker_id);
 }
 
 route_table::registration route_table::add_member(const register_broker& broker,
@@ -490,10 +492,8 @@ std::vector<topic_config> route_table::topics_for(const register_broker& newcome
       for (const auto& [known, topic] : named.cluster_topics)
         if (!found.contains(known) && is_cluster_wide(topic, newcomer.cluster))
           found.emplace(known, topic);
-  std::vector<topic_config> result;
-  result.reserve(found.size());
-  for (auto& [name, topic] : found)
-    result.push_back(std::move(topic));
+  std::vector<topic_config> result(found.size());
+  std::ranges::transform(found, result.begin(), [](auto& one) { return std::move(one.second); });
   return result;
 }
 

@@ -109,7 +109,7 @@ void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
   desk.set_groups(std::move(groups));
   for (const auto& [group, settings] : desk.on_disk)
     if (const auto [former, is_new] = before.try_emplace(group);
-        !is_new && former->second == settings && former->second.observed == settings.observed)
+        !is_new && former->second == settings)
       before.erase(former);
   note_group_changes(self, before);
 }

@@ -24,7 +24,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
-#include "messages/lite.hpp"
+#include "actors/rules/lite_rules.hpp"
 
 namespace cafmq::front_door {
 

@@ -371,7 +371,7 @@ void renew_registration(pointer self) {
   }
   desk.next_poll = {};
   desk.poll = nullptr;
-  desk.registered_as == registered_id(self->state) ? announce_topics(self, {}) : announce_topics(self);
+  announce_topics(self, {}); // a name server that needs all says so
   keep_registered(self);
 }
 
