@@ -64,22 +64,13 @@ std::vector<queue_offset> timer_index::unread(std::size_t count_max) const {
   return {unread_.begin(), unread_.begin() + count};
 }
 
-void timer_index::schedule_expiry(const recall_table::value_type& recall) {
-  expiries_.push_back({recall.second, &recall});
-  std::ranges::push_heap(expiries_, std::greater{}, &recall_expiry::due);
-}
-
 /// A recall goes when the message would have come: until then somebody may ask.
 void timer_index::learn(std::int64_t code, const std::string& name) {
   assert(!unread_.empty());
   const auto offset = unread_.front().value;
   unread_.pop_front();
   if (code == 0) return close(offset); // it does not say when: nobody can deliver it
-  if (code < 0) {
-    const auto [recall, is_new] = recalled_.try_emplace(name);
-    recall->second = std::max(recall->second, -code);
-    if (is_new) schedule_expiry(*recall);
-  }
+  if (code < 0) recalled_.add(name, -code);
   put(offset, std::abs(code));
 }
 
@@ -114,15 +105,7 @@ void timer_index::finish() {
   for (const auto offset : taken_)
     close(offset);
   taken_.clear();
-  while (!expiries_.empty() && expiries_.front().due <= until_) {
-    const auto& recall = *expiries_.front().recall;
-    std::ranges::pop_heap(expiries_, std::greater{}, &recall_expiry::due);
-    expiries_.pop_back();
-    if (recall.second > until_)
-      schedule_expiry(recall); // it was recalled again, for a later time
-    else
-      recalled_.erase(recalled_.find(recall.first));
-  }
+  recalled_.expire(until_);
 }
 
 void timer_index::close(std::int64_t offset) {

@@ -6,11 +6,11 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "messages/codec/timer_mark.hpp"
 #include "messages/ids.hpp"
+#include "actors/broker/deferred/delay/recall_table.hpp"
 
 namespace cafmq {
 
@@ -68,14 +68,6 @@ private:
     std::int64_t offset = 0;
     auto operator<=>(const entry&) const = default;
   };
-  /// The names of recalled messages, and when they would have been due.
-  using recall_table = std::unordered_map<std::string, wall_time_ms>;
-  struct recall_expiry {
-    wall_time_ms due = 0;
-    const recall_table::value_type* recall = nullptr;
-  };
-
-  void schedule_expiry(const recall_table::value_type& recall);
   void put(std::int64_t offset, wall_time_ms due);
   void close(std::int64_t offset);
 
@@ -89,7 +81,6 @@ private:
   std::vector<entry> waiting_;      ///< a heap, the earliest on top
   std::deque<queue_offset> unread_; ///< ascending
   recall_table recalled_;
-  std::vector<recall_expiry> expiries_; ///< a heap, with one for each of `recalled_`
   std::vector<std::int64_t> taken_;
   wall_time_ms until_ = 0;
 };
