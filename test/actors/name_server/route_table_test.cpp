@@ -35,6 +35,32 @@ names topics_of(const route_table& routes, std::string_view pattern = {}) {
   return result;
 }
 
+TEST_CASE("route_table: replicas that swap roles need not list the topics that it has") {
+  route_table routes;
+  const auto replica = [](const char* store, std::int64_t id, std::int64_t version) {
+    register_replica result;
+    result.replica = master("a", version, {});
+    result.replica.address = result.replica.store_id = store;
+    result.replica.broker_id = id;
+    result.has_only_changes = true;
+    result.since = result.replica.version;
+    return result;
+  };
+  auto first = replica("first", 0, 5).replica;
+  first.topics = {topic("orders")};
+  routes.add(first, start);
+  CHECK_FALSE(routes.can_add_changes(replica("second", 0, 5)));
+  routes.add(replica("second", 2, 5), start);
+  CHECK_FALSE(routes.can_add_changes(replica("second", 0, 4)));
+  for (const auto& one : {replica("second", 0, 5), replica("first", 1, 5)}) {
+    REQUIRE(routes.can_add_changes(one));
+    CHECK(routes.add(one, start).changed == names{{"orders"}});
+  }
+  CHECK(routes.brokers().front().addresses.at(0) == "second");
+  routes.remove_topic({"orders"}, {});
+  CHECK_FALSE(routes.can_add_changes(replica("first", 0, 5)));
+}
+
 TEST_CASE("M2 route_table: a route is there right after the registration") {
   route_table routes;
   CHECK_FALSE(routes.find({"orders"}));

@@ -160,6 +160,43 @@ TEST_CASE("commit_log: a flusher that dies is replaced, and keeps the log from n
   }
 }
 
+TEST_CASE("commit_log: only a truncation and the stop wait for a slow checkpoint") {
+  log_stage s{flush_disk_type::async_flush};
+  s.system.kill(s.log, caf::exit_reason::user_shutdown);
+  s.system.in_process("broker", [&] { s.start(); });
+  const auto interval = s.config.flush_consume_queue_thorough_interval;
+  REQUIRE(s.send(batch_of("orders", 0, {"x"})));
+  REQUIRE(s.system.ask<log_synced>(s.log, sync_log{}));
+  s.system.advance(interval - 2s);
+  s.directory.now.on_sync = [&] { s.system.block_running_actor(2 * interval); };
+  s.system.advance(4s); // the next checkpoint finds its thread blocked
+  s.directory.now = {};
+  s.system.advance(interval);
+
+  const auto second = s.send(batch_of("orders", 0, {"y"}));
+  REQUIRE(second);
+  CHECK(s.system.ask<log_synced>(s.log, sync_log{}));
+  const auto extent = s.system.ask<log_extent>(s.log, lead_log{7});
+  REQUIRE(extent);
+  begin_copy how;
+  how.keep_until = extent->end;
+  how.epochs = extent->epochs;
+  CHECK(s.system.ask<log_extent>(s.log, how));
+  SUBCASE("truncation") {
+    how.keep_until = second->first_position;
+    CHECK_FALSE(s.system.request<log_extent>(s.log, how).done());
+    s.system.advance(interval);
+    s.cut_power();
+    CHECK(s.bodies() == std::vector<std::string>{"x"});
+  }
+  SUBCASE("stop") {
+    s.system.kill(s.log, caf::exit_reason::user_shutdown);
+    CHECK(s.directory.read_small("abort")->has_value());
+    s.system.advance(interval);
+    CHECK_FALSE(s.directory.read_small("abort")->has_value());
+  }
+}
+
 TEST_CASE("commit_log: the disk is not probed into an open burst that has been written in part") {
   log_stage s{flush_disk_type::async_flush};
   REQUIRE(s.send(batch_of("orders", 0, numbered(0, 1))));
