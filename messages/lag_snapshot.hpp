@@ -15,6 +15,8 @@ struct get_lag_snapshot {
   bool fresh = false; ///< as in `get_group_summary`
   /// A group that takes longer has its previous result as an estimate, or is unknown.
   std::chrono::milliseconds patience{2'000};
+  /// How often that time begins again while groups are getting their first results.
+  std::int64_t extensions = 0;
 };
 
 struct lag_snapshot {

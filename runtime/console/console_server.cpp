@@ -347,7 +347,7 @@ void console_server::inside::add_routes() {
   });
   server.Get("/metrics", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      to.set_content(metrics_text(running.metrics(250ms, 1500ms), system_wall_clock()()),
+      to.set_content(metrics_text(running.metrics(250ms, 4500ms), system_wall_clock()()),
                      "text/plain; version=0.0.4; charset=utf-8");
     });
   });

@@ -33,6 +33,12 @@ std::optional<lag_snapshot> groups_in(Asked& asked) {
   return heard;
 }
 
+/// One period is left for the response.
+get_lag_snapshot lag_request(std::chrono::milliseconds patience, std::chrono::milliseconds limit) {
+  const auto period = std::min(limit / 2, 3 * patience);
+  return {.patience = period, .extensions = period.count() > 0 ? limit / period - 2 : 0};
+}
+
 } // namespace
 
 void figures_desk::count(broker_figures& found) const {
@@ -103,7 +109,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience,
   const auto with_groups = for_groups.count() > 0 ? roles_.broker : broker_handle{};
   auto lanes = ask(caf::actor_cast<group_flow_handle>(with_groups), describe_lanes{});
   auto groups = ask_within(for_groups, caf::actor_cast<lag_snapshot_handle>(with_groups),
-                           get_lag_snapshot{.patience = for_groups / 2});
+                           lag_request(patience, for_groups));
   auto in_force = ask(roles_.broker, get_settings{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
   auto reach =

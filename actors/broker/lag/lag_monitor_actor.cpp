@@ -98,6 +98,7 @@ void take_result(pointer self, std::uint64_t id, std::size_t index,
                  const caf::expected<lag_pointer>& result) {
   auto& query = self->state.queries.at(id);
   --query.open;
+  query.has_advanced = true;
   if (result)
     query.results[index] = *result;
   else if (!query.is_listing)
@@ -122,9 +123,21 @@ void advance_query(pointer self, std::uint64_t id) {
   self->state.queries.erase(id);
 }
 
+/// A new master has no previous results, and needs seconds to load and count thousands of groups.
+void end_or_extend(pointer self, query_overdue due) {
+  const auto found = self->state.queries.find(due.id);
+  if (found == self->state.queries.end()) return;
+  auto& query = found->second;
+  const auto is_unknown = [oldest = self->clock().now() - result_age_max](const watched_pointer& group) {
+    return !group->last || group->last_at < oldest;
+  };
+  if (query.extensions-- > 0 && std::exchange(query.has_advanced, false) && std::ranges::any_of(query.groups, is_unknown))
+    return self->delayed_send(self, query.patience, due);
+  respond(self, query);
+}
+
 /// `only`: empty for all groups.
-void begin_query(pointer self, lag_query query, const group_name& only,
-                 std::chrono::milliseconds patience) {
+void begin_query(pointer self, lag_query query, const group_name& only) {
   auto& state = self->state;
   const auto id = ++state.last_query;
   query.is_listing = only.value.empty();
@@ -134,7 +147,7 @@ void begin_query(pointer self, lag_query query, const group_name& only,
       query.groups.push_back(group);
     if (state.listings >= listings_max) return respond(self, query);
     ++state.listings;
-    self->delayed_send(self, patience, query_overdue{id});
+    self->delayed_send(self, query.patience, query_overdue{id});
   } else {
     auto found = state.groups.find({only, true});
     if (found == state.groups.end()) found = state.groups.find({only, false});
@@ -153,7 +166,7 @@ caf::result<Reply> serve(pointer self, const group_name& only, const get_lag_sna
   const auto deliver = [=](const caf::expected<lag_snapshot>& snapshot) mutable {
     snapshot ? promise.deliver(convert(*snapshot)) : promise.deliver(snapshot.error());
   };
-  begin_query(self, {deliver, how.fresh}, only, how.patience);
+  begin_query(self, {deliver, how.fresh, how.patience, how.extensions}, only);
   return promise;
 }
 
@@ -245,9 +258,7 @@ inbox::behavior_type lag_monitor_actor(pointer self, lag_monitor_parts parts) {
     [=](const get_lag_snapshot& request) { return serve(self, {}, request, as_snapshot); },
     [=](const lag_facts_changed& changes) { take_facts(self->state, changes); },
     [=](continue_query due) { advance_query(self, due.id); },
-    [=](query_overdue due) {
-      if (self->state.queries.contains(due.id)) respond(self, self->state.queries.at(due.id));
-    },
+    [=](query_overdue due) { end_or_extend(self, due); },
     [=](continue_counting) { count_next(self); },
     [=](check_read) { check_reading(self); },
   };

@@ -59,6 +59,9 @@ using watched_pointer = std::shared_ptr<watched_group>;
 struct lag_query {
   std::function<void(const caf::expected<lag_snapshot>&)> respond; ///< null: it has
   bool fresh = false;
+  std::chrono::milliseconds patience{};
+  std::int64_t extensions = 0;
+  bool has_advanced = false; ///< since `patience` began
   bool is_listing = false;
   std::vector<watched_pointer> groups{};
   std::vector<lag_pointer> results{}; ///< of the groups that were begun; null: none

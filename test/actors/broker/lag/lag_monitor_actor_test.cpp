@@ -15,6 +15,7 @@ struct monitored {
   int broker_requests = 0, publications = 0, reads = 0;
   bool are_groups_silent = false, is_disk_stalled = false;
   std::int64_t queue_end = 10;
+  std::chrono::milliseconds group_delay{0};
   std::shared_ptr<const void> validity = std::make_shared<char>();
   test::deterministic_system system;
   lag_monitor_handle monitor;
@@ -29,8 +30,9 @@ struct monitored {
               published_group group{{}, {{{{"orders"}, {0}}, {.committed = {0}}}}};
               group.validity = validity;
               auto promise = self->make_response_promise();
-              if (!are_groups_silent)
-                promise.deliver(group_publication{std::make_shared<published_group>(group)});
+              auto respond = [=]() mutable { promise.deliver(group_publication{std::make_shared<published_group>(group)}); };
+              if (group_delay > 0ms) system.later(group_delay, respond);
+              else if (!are_groups_silent) respond();
               return promise;
             },
             [this, self](const scan_selections& request) {
@@ -103,6 +105,21 @@ TEST_CASE_FIXTURE(monitored,
   system.kill(monitor, caf::exit_reason::user_shutdown);
   REQUIRE(open.done());
   CHECK(code_of(open.get().error()) == errc::service_not_available);
+}
+
+TEST_CASE_FIXTURE(monitored, "lag_monitor: only a first count that advances gets more time") {
+  const auto accuracy_within = [&](std::chrono::milliseconds limit) {
+    const auto found = system.await<lag_snapshot>(monitor, get_lag_snapshot{false, 100ms, 100}, limit);
+    REQUIRE(found);
+    return found->groups.back()->details.accuracy;
+  };
+  validity.reset();
+  are_groups_silent = true;
+  CHECK(accuracy_within(150ms) == lag_accuracy::unknown);
+  group_delay = 90ms;
+  CHECK(accuracy_within(10s) == lag_accuracy::exact);
+  CHECK(accuracy_within(150ms) == lag_accuracy::estimated);
+  system.advance(10s);
 }
 
 } // namespace cafmq::lag_monitor_actor_test
