@@ -82,16 +82,17 @@ class Cluster:
 
     def switch_over(self) -> None:
         self.command("cluster", "promote", wire.BROKER, str((HOSTS.index(self.master) + 1) % len(HOSTS) + 1))
-        self.await_replicas()
 
     def connect(self, port: int = BROKER_PORT) -> wire.Connection:
         """To the master's machine."""
         return self._cleanup.enter_context(contextlib.closing(wire.Connection(self.master, port, self._tls, self._user)))
 
-    def scrape(self, host: str) -> str:
+    def scrape(self, host: str) -> Iterator[str]:
+        """In pieces of whole lines, because work on one long text would stall the threads that measure pauses."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self._tls))
         with opener.open(f"https://{host}:{CONSOLE_PORT}/metrics", timeout=WAIT_SECONDS) as response:
-            return str(response.read().decode())
+            while piece := response.read(1 << 16):
+                yield (piece + response.readline()).decode()
 
     def _missing(self, table: str, size: int) -> range:
         missing = range(self._sizes[table], size)
