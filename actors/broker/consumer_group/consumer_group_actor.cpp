@@ -214,8 +214,10 @@ caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member
 caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   auto& machine = self->state.machine;
   const auto who = hear(self, wanted.client);
-  if (!machine.subscriptions().contains(wanted.queue.topic) && !std::exchange(self->state.has_unlisted_topic, true))
-    self->send(caf::actor_cast<typed_handle<void(unlisted_topic_claimed)>>(self->state.parts.host), unlisted_topic_claimed{self->state.parts.group});
+  if (!machine.subscriptions().contains(wanted.queue.topic)
+      && !std::exchange(self->state.has_unlisted_topic, true))
+    self->send(caf::actor_cast<typed_handle<void(unlisted_topic_claimed)>>(self->state.parts.host),
+               unlisted_topic_claimed{self->state.parts.group});
   // A start looks carried if the client has asked for it on another connection, like the VIP one.
   if ((is_start_position(wanted.origin) || is_carried_position(wanted.origin))
       && machine.membership().model() == message_model::broadcasting)

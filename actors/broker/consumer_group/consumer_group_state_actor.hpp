@@ -173,7 +173,7 @@ struct consumer_group_state {
   std::map<group_membership::process, group_member_handle> processes;
   group_membership::process next_ticket = 1;
   bool has_unlisted_topic = false; ///< the broker was told of it
-  bool is_rebalance_due = false; ///< a reminder is under way; likewise the next two
+  bool is_rebalance_due = false;   ///< a reminder is under way; likewise the next two
   bool is_save_due = false;
   caf::actor_clock::time_point unsaved_since{};
   std::optional<ownership_table::time_point> overdue_check;

@@ -158,10 +158,11 @@ bool take_broadcast_report(pointer self, const commit_offsets& report) {
   return true;
 }
 
-void forget_broadcast_positions(const state& broker, const group_name& group, const topic_name& topic) {
+void forget_broadcast_positions(const state& broker, const group_name& group,
+                                const topic_name& topic) {
   for (auto& [client, member] : broker.groups->entries.at(group).broadcasters)
-      for (auto* known : {&member.position.pulled, &member.position.consumed})
-        std::erase_if(*known, [&](const auto& one) { return one.first.topic == topic; });
+    for (auto* known : {&member.position.pulled, &member.position.consumed})
+      std::erase_if(*known, [&](const auto& one) { return one.first.topic == topic; });
 }
 
 caf::result<broadcast_member_list> list_broadcasters(pointer self,

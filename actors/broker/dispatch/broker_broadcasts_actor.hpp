@@ -10,7 +10,8 @@ void note_broadcast_join(pointer self, const join_consumer_group& joined,
 void note_broadcast_pull(const state& broker, const pull_messages& pull);
 /// True: it is a broadcasting member's response to `commit_wanted`, and no offset of its group.
 bool take_broadcast_report(pointer self, const commit_offsets& report);
-void forget_broadcast_positions(const state& broker, const group_name& group, const topic_name& topic);
+void forget_broadcast_positions(const state& broker, const group_name& group,
+                                const topic_name& topic);
 caf::result<broadcast_member_list> list_broadcasters(pointer self,
                                                      const list_broadcast_members& request);
 

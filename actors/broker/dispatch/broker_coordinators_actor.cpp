@@ -46,10 +46,12 @@ private:
 };
 
 lane_ports ports_for_lanes(pointer self) {
-  return {.end_pulls = [=](const group_name& group,
-                           const topic_name& topic) { end_pulls_in(self, topic, {}, {group}); },
-          .reader_of = [=](const group_name& group) { return reader_of(self, group); },
-.note_topic = [=](const group_name& group, const topic_name& topic) { self->state.groups->used.add(group, topic); }};
+  return {
+    .end_pulls = [=](const group_name& group,
+                     const topic_name& topic) { end_pulls_in(self, topic, {}, {group}); },
+    .reader_of = [=](const group_name& group) { return reader_of(self, group); },
+    .note_topic = [=](const group_name& group,
+                      const topic_name& topic) { self->state.groups->used.add(group, topic); }};
 }
 
 layout_ports ports_for_layouts(pointer self) {

@@ -33,7 +33,7 @@ void drop(pointer self, const delete_group& request, deletion promise) {
           groups.entries[group].is_closed = false;
         else
           groups.entries.erase(group);
-groups.used.remove(group);
+        groups.used.remove(group);
         self->state.parts.counters->topics.forget(group);
         if (was_known)
           log::info("group-deleted", "consumer group ", group, " was deleted",

@@ -9,9 +9,9 @@
 
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "actors/broker/dispatch/used_topics.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/support/rate_meter.hpp"
-#include "actors/broker/dispatch/used_topics.hpp"
 
 namespace cafmq::front_door {
 
@@ -38,7 +38,7 @@ struct group_desk {
     std::uint64_t producer_joins = 0; ///< that `producers` was given
     std::optional<caf::actor_clock::time_point> filters_stored{};
     std::optional<std::vector<subscription>> unsaved_filters{}; ///< until `filters_due`
-    bool was_joined = false; ///< so `consumers` may have members
+    bool was_joined = false;                                    ///< so `consumers` may have members
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
@@ -55,7 +55,7 @@ struct group_desk {
   std::map<caf::actor_addr, group_name> by_actor; ///< the monitored actors of `entries`
   std::set<group_name> producing;                 ///< the entries that have `producers`
   std::set<group_name> loading; ///< the entries whose stored topics are not in `used` yet
-  used_topics used; ///< by `entries`
+  used_topics used;             ///< by `entries`
   /// Settings on their way to the disk, on which further changes build.
   struct unsaved_settings {
     group_settings settings;

@@ -24,7 +24,6 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
-#include "actors/rules/lite_rules.hpp"
 
 namespace cafmq::front_door {
 
@@ -161,7 +160,8 @@ caf::result<group_joined> join_consumers(pointer self, const join_consumer_group
   joining.notifies_members = settings == nullptr || settings->notifies_members;
   const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
   auto result = to_group<group_joined>(self, joining);
-  if (const auto entry = broker.groups->entries.find(request.group); entry != broker.groups->entries.end())
+  if (const auto entry = broker.groups->entries.find(request.group);
+      entry != broker.groups->entries.end())
     entry->second.was_joined = true;
   note_subscriptions(self, request);
   note_broadcast_join(self, request, sender);
@@ -181,7 +181,8 @@ void take_release(pointer self, const release_queues& notice) {
   auto kept = notice;
   for (auto& position : kept.queues)
     if (!is_in_open_topic(broker, position)) position.offset = no_offset;
-  if (settings_of(broker, notice.group) != nullptr) broker.groups->used.add_queues(notice.group, notice.queues);
+  if (settings_of(broker, notice.group) != nullptr)
+    broker.groups->used.add_queues(notice.group, notice.queues);
   if (const auto* group = living(broker, notice.group)) {
     self->delegate(*group, std::move(kept));
   } else if (settings_of(broker, notice.group) != nullptr) {

@@ -30,7 +30,8 @@ void end_held_sends(pointer self, const caf::error& why);
 std::int32_t living_queues(const state& broker);
 void end_queues(pointer self, const topic_name& topic);
 void end_all_queues(pointer self);
-/// The same, but queues without pulls only get no more requests. `end_retired_queues` ends them in steps.
+/// The same, but queues without pulls only get no more requests. `end_retired_queues` ends them in
+/// steps.
 void retire_queues(pointer self);
 void end_retired_queues(pointer self);
 /// False when the dead actor was not a queue.

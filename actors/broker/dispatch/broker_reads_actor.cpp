@@ -347,7 +347,9 @@ void revoke_reads(const state& broker, const topic_name& topic) {
 
 void revoke_all_reads(const state& broker) { broker.reads->topics.clear(); }
 
-bool was_pulled(const state& broker, const topic_name& topic) { return broker.reads->pulled.has_readers(topic); }
+bool was_pulled(const state& broker, const topic_name& topic) {
+  return broker.reads->pulled.has_readers(topic);
+}
 
 void end_readers(pointer self) {
   for (const auto& [group, reader] : std::exchange(self->state.reads->readers, {}))

@@ -156,7 +156,7 @@ std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics) {
   auto desk = std::make_shared<topic_desk>();
   desk->journal = std::move(topics);
   for (const auto& [name, topic] : desk->journal.table().by_name())
- if (awaits_deletion(topic)) desk->marked.insert(name);
+    if (awaits_deletion(topic)) desk->marked.insert(name);
   return desk;
 }
 
@@ -292,6 +292,7 @@ void reconfigure_topics(pointer self, const std::function<void()>& then) {
   auto table = topics_of(broker);
   static_cast<void>(table.apply(change, broker.parts.clock()));
   broker.topics = make_topic_desk({std::move(table), false});
+  announce_topics(self);
   then();
 }
 

@@ -54,7 +54,8 @@ public:
   std::set<group_name> groups_of(const topic_name& topic) const {
     auto groups = pairs_.groups_of(topic);
     groups.insert(unlisted_.begin(), unlisted_.end());
-    if (is_retry_topic(topic)) groups.insert(group_name{topic.value.substr(retry_topic_prefix.size())});
+    if (is_retry_topic(topic))
+      groups.insert(group_name{topic.value.substr(retry_topic_prefix.size())});
     return groups;
   }
 

@@ -128,10 +128,12 @@ void end_or_extend(pointer self, query_overdue due) {
   const auto found = self->state.queries.find(due.id);
   if (found == self->state.queries.end()) return;
   auto& query = found->second;
-  const auto is_unknown = [oldest = self->clock().now() - result_age_max](const watched_pointer& group) {
+  const auto is_unknown = [oldest =
+                             self->clock().now() - result_age_max](const watched_pointer& group) {
     return !group->last || group->last_at < oldest;
   };
-  if (query.extensions-- > 0 && std::exchange(query.has_advanced, false) && std::ranges::any_of(query.groups, is_unknown))
+  if (query.extensions-- > 0 && std::exchange(query.has_advanced, false)
+      && std::ranges::any_of(query.groups, is_unknown))
     return self->delayed_send(self, query.patience, due);
   respond(self, query);
 }

@@ -52,7 +52,8 @@ struct coordinator_state {
   std::map<group_name, state_pointer> states{}; ///< by parent
   std::set<group_name> unused{};                ///< they were examined, and are about to be lanes
   std::shared_ptr<published_lanes> published = std::make_shared<published_lanes>();
-  std::optional<group_name> polled{}; ///< the last one in the pass over all families; none: it is over
+  std::optional<group_name>
+    polled{}; ///< the last one in the pass over all families; none: it is over
 };
 
 using pointer = coordinator_state*;

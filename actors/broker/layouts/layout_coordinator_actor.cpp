@@ -128,7 +128,8 @@ void begin_layout_round(pointer self, const ordered_pointer& topic) {
   });
 }
 
-/// A topic that changes is checked at once. So a tick checks all only if the broker has changed, or is being drained.
+/// A topic that changes is checked at once. So a tick checks all only if the broker has changed, or
+/// is being drained.
 void check_shares(pointer self) {
   constexpr std::size_t topics_per_tick = 128;
   topic_config any;

@@ -53,7 +53,8 @@ struct group_skipped {
   std::vector<skipped_range> ranges;
 };
 
-/// A member has claimed a queue of a topic that its group does not subscribe to. Claims do not pass the broker.
+/// A member has claimed a queue of a topic that its group does not subscribe to. Claims do not pass
+/// the broker.
 struct unlisted_topic_claimed {
   group_name group;
 };

@@ -107,7 +107,8 @@ void commit_log_state::advance_copies(const copies_advanced& news) {
 }
 
 /// Nobody may sync the log's files while they change.
-caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected<void>()> change, std::function<bool()> keeps_files) {
+caf::result<log_extent> commit_log_state::change_log(std::function<caf::expected<void>()> change,
+                                                     std::function<bool()> keeps_files) {
   close_burst();
   auto promise = self->make_response_promise<log_extent>();
   auto go_on = [=, this]() mutable {

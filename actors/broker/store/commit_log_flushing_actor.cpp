@@ -62,7 +62,8 @@ void commit_log_state::flush(bool thorough) {
   if (job->log_files.empty() && !thorough) return;
   if (parts.home != nullptr && !checkpoint) parts.home->flush_begins();
   under_way = job;
-  const auto part = job->thorough || checkpoint ? std::make_shared<const flush_job>(log_part_of(*job)) : job;
+  const auto part =
+    job->thorough || checkpoint ? std::make_shared<const flush_job>(log_part_of(*job)) : job;
   make_request(self, flusher, caf::infinite, sync_files{part})
     .then([=, this](const files_synced&) { finish(job, caf::error{}); },
           [=, this](const caf::error& why) { finish(job, why); });
@@ -86,7 +87,8 @@ void commit_log_state::start_checkpoint(const flush_job& thorough) {
           [=, this](const caf::error& why) { finish_checkpoint(job, why); });
 }
 
-void commit_log_state::finish_checkpoint(const std::shared_ptr<const flush_job>& job, const caf::error& problem) {
+void commit_log_state::finish_checkpoint(const std::shared_ptr<const flush_job>& job,
+                                         const caf::error& problem) {
   if (checkpoint == job) take_flushed(*std::exchange(checkpoint, nullptr), problem);
 }
 
@@ -127,7 +129,8 @@ void commit_log_state::flusher_ended(const caf::error& why) {
 void commit_log_state::checkpointer_ended(const caf::error& why) {
   checkpointer = nullptr;
   if (checkpoint)
-    finish_checkpoint(checkpoint, make_error(errc::io_error, "the checkpointer has died: " + sentence(why)));
+    finish_checkpoint(checkpoint,
+                      make_error(errc::io_error, "the checkpointer has died: " + sentence(why)));
 }
 
 caf::result<log_synced> commit_log_state::sync_now() {

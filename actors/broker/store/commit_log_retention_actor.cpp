@@ -256,7 +256,8 @@ void commit_log_state::continue_when_idle() {
   if (sealing) return;
   if (!log_changes.empty()) close_burst();
   while (!log_changes.empty()) {
-    if (under_way || !deleter.is_idle() || (checkpoint && !log_changes.front().keeps_files())) return;
+    if (under_way || !deleter.is_idle() || (checkpoint && !log_changes.front().keeps_files()))
+      return;
     const auto change = std::move(log_changes.front());
     log_changes.pop_front();
     change.run();

@@ -3,12 +3,12 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
-#include <deque>
 
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/replication_messages.hpp"
@@ -70,7 +70,7 @@ struct commit_log_state {
   commit_log_parts parts;
   placement where = placement::shared_thread;
   flusher_handle flusher;         // null: it has ended, and so will this actor
-  flusher_handle checkpointer; // writes queues and index; null: it is not running
+  flusher_handle checkpointer;    // writes queues and index; null: it is not running
   file_worker_handle file_worker; // null: it is not running
 
   /// Messages of the open burst, one batch after the other in the same topic.
@@ -97,7 +97,7 @@ struct commit_log_state {
   log_position grants_end;           // behind the last lock or start position
   bool lacks_grants = false;         // the disk has refused the last ones
   repeat_window repeats;
-  log_source_handle source;                       // lets slaves copy; null: there are none
+  log_source_handle source; // lets slaves copy; null: there are none
   struct log_change {
     std::function<void()> run;
     std::function<bool()> keeps_files; // then it need not wait for a checkpoint
@@ -105,7 +105,7 @@ struct commit_log_state {
   std::deque<log_change> log_changes; // they wait for background work
   topic_deleter deleter{*this};
 
-  std::shared_ptr<const flush_job> under_way; // what the flusher does; null: nothing
+  std::shared_ptr<const flush_job> under_way;  // what the flusher does; null: nothing
   std::shared_ptr<const flush_job> checkpoint; // the rest of a thorough flush; null: none
   log_waiters<caf::typed_response_promise<log_synced>> syncs;
   std::optional<caf::error> ending; // why this actor ends, once it is asked to
@@ -250,7 +250,8 @@ struct commit_log_state {
   void settle_copies();
   void watch_copies();
   void advance_copies(const copies_advanced& news);
-  caf::result<log_extent> change_log(std::function<caf::expected<void>()> change, std::function<bool()> keeps_files);
+  caf::result<log_extent> change_log(std::function<caf::expected<void>()> change,
+                                     std::function<bool()> keeps_files);
   caf::result<log_extent> lead(const lead_log& order);
   caf::result<log_extent> follow(const begin_copy& how);
   caf::result<copy_appended> take_retained(const append_retained& more);

@@ -127,7 +127,8 @@ void message_store::add_manifest(flush_job& job) {
   if (is_same && visible_ == listed_end_ && !is_manifest_due_) return;
   save.changed = contents_->queues.take_changed();
   auto& next = save.contents.synced;
-  if (auto former = std::exchange(listed_, nullptr); former && !is_manifest_due_ && listed_begin_ == begin()) {
+  if (auto former = std::exchange(listed_, nullptr);
+      former && !is_manifest_due_ && listed_begin_ == begin()) {
     next = list_contents(*contents_, save.changed);
     if (next.end >= former->end) save.former = std::move(former); // it has the newest record
   }

@@ -111,7 +111,8 @@ bool queue_table::has(std::string_view topic) const {
 
 caf::expected<void> queue_table::clear() {
   detached queues{all(), std::string{queues_folder}};
-  for (const auto& queue : queues.queues) note_removed(*queue);
+  for (const auto& queue : queues.queues)
+    note_removed(*queue);
   std::unique_lock lock{mutex_};
   queues_.clear();
   lock.unlock();

@@ -4,12 +4,12 @@
 #include <caf/expected.hpp>
 #include <map>
 #include <memory>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
-#include <set>
 
 #include "actors/broker/store/deleted_topics.hpp"
 #include "actors/broker/store/indexes/consume_queue.hpp"

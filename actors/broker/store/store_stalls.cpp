@@ -1,8 +1,8 @@
 #include "actors/broker/store/store_stalls.hpp"
 
 #include <algorithm>
-#include <string>
 #include <array>
+#include <string>
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/duration_text.hpp"
@@ -117,9 +117,10 @@ std::vector<store_alert> find_stalls(const store_contents& contents,
     search.add({store_alert::overdue_timers, 1,
                 "timed messages are overdue by " + duration_text(now - next_timer)
                   + "; check that the broker accepts messages"});
-  for (const auto prefix : std::array<std::string_view, 3>{dead_letter_topic_prefix, retry_topic_prefix, schedule_topic})
-  for (const auto& queue : contents.queues.with_prefix(prefix))
-    search.look_at(*queue);
+  for (const auto prefix : std::array<std::string_view, 3>{dead_letter_topic_prefix,
+                                                           retry_topic_prefix, schedule_topic})
+    for (const auto& queue : contents.queues.with_prefix(prefix))
+      search.look_at(*queue);
   return search.take();
 }
 

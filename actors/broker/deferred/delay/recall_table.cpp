@@ -51,7 +51,8 @@ bool recall_table::contains(std::string_view name) const {
 void recall_table::expire(wall_time_ms until) {
   for (; !expiries_.empty() && expiries_.front().first <= until; expiries_.pop_back()) {
     std::ranges::pop_heap(expiries_, std::greater{});
-    auto& found = slots_[probe(expiries_.back().second, [=](const slot& one) { return one.due <= until; })];
+    auto& found =
+      slots_[probe(expiries_.back().second, [=](const slot& one) { return one.due <= until; })];
     if (found.due == unused) continue; // it was recalled twice
     found.due = expired;
     --size_;
@@ -61,11 +62,13 @@ void recall_table::expire(wall_time_ms until) {
 }
 
 void recall_table::rehash() {
-  const auto former = std::exchange(slots_, std::vector<slot>(std::bit_ceil(std::max(slots_min, 2 * size_))));
+  const auto former =
+    std::exchange(slots_, std::vector<slot>(std::bit_ceil(std::max(slots_min, 2 * size_))));
   std::string kept;
   for (auto one : former) {
     if (one.due == unused || one.due == expired) continue;
-    if (expired_ > 0) kept.append(names_, std::exchange(one.name_begin, kept.size()), one.name_size);
+    if (expired_ > 0)
+      kept.append(names_, std::exchange(one.name_begin, kept.size()), one.name_size);
     slots_[probe(one.hash, [](const slot&) { return false; })] = one;
   }
   if (std::exchange(expired_, 0) > 0) names_.swap(kept);

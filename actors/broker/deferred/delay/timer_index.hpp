@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/deferred/delay/recall_table.hpp"
 #include "messages/codec/timer_mark.hpp"
 #include "messages/ids.hpp"
-#include "actors/broker/deferred/delay/recall_table.hpp"
 
 namespace cafmq {
 

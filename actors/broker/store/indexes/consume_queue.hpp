@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -9,7 +10,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include <functional>
 
 #include "actors/broker/store/store_directory.hpp"
 #include "messages/ids.hpp"

@@ -52,7 +52,8 @@ store_manifest with_unchanged_queues(const flush_job::manifest_save& save) {
   const auto changed = std::ssize(queues);
   std::ranges::copy_if(save.former->queues, std::back_inserter(queues),
                        [&](const auto& one) { return !save.changed.contains(one.queue); });
-  std::ranges::inplace_merge(queues, queues.begin() + changed, {}, &store_checkpoint_contents::queue_range::queue);
+  std::ranges::inplace_merge(queues, queues.begin() + changed, {},
+                             &store_checkpoint_contents::queue_range::queue);
   return result;
 }
 

@@ -2,9 +2,9 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
-#include <set>
 
 #include "actors/broker/store/recovery/store_checkpoint.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
@@ -46,8 +46,8 @@ struct flush_job {
 
   /// `sync` fills it in.
   struct result {
-    caf::error unwritten;  ///< why a queue or the index is not complete in its files
-    derived_files derived; ///< that it has tried to sync
+    caf::error unwritten;    ///< why a queue or the index is not complete in its files
+    derived_files derived;   ///< that it has tried to sync
     store_manifest manifest; ///< with all queues
     std::shared_ptr<const store_checkpoint_contents> listed; ///< a copy, as the next `former`
   };

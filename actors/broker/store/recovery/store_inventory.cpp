@@ -178,7 +178,8 @@ caf::expected<void> restore_tables(store_contents& contents, const store_manifes
   return caf::unit;
 }
 
-store_checkpoint_contents list_queues(const store_contents& contents, const std::vector<std::shared_ptr<stored_queue>>& queues) {
+store_checkpoint_contents list_queues(const store_contents& contents,
+                                      const std::vector<std::shared_ptr<stored_queue>>& queues) {
   store_checkpoint_contents result;
   std::shared_ptr<stored_queue> newest;
   for (const auto& queue : queues) {
@@ -217,10 +218,12 @@ store_checkpoint_contents list_contents(const store_contents& contents) {
   return list_queues(contents, contents.queues.all());
 }
 
-store_checkpoint_contents list_contents(const store_contents& contents, const std::set<local_queue>& queues) {
+store_checkpoint_contents list_contents(const store_contents& contents,
+                                        const std::set<local_queue>& queues) {
   std::vector<std::shared_ptr<stored_queue>> found;
   for (const auto& name : queues)
-    if (auto queue = contents.queues.find(name.topic.value, name.id)) found.push_back(std::move(queue));
+    if (auto queue = contents.queues.find(name.topic.value, name.id))
+      found.push_back(std::move(queue));
   return list_queues(contents, found);
 }
 

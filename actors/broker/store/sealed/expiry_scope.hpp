@@ -11,12 +11,15 @@
 namespace cafmq {
 
 /// Selects the queues whose start a round of retention can move. Most queues begin with the log, so
-/// they need a visit only when a segment was deleted, a queue was added, or a setting or the tier's catalog has changed.
+/// they need a visit only when a segment was deleted, a queue was added, or a setting or the tier's
+/// catalog has changed.
 class expiry_scope {
 public:
   /// Sorted by name. It returns all of them unless `finish_round` has followed the last call.
   std::vector<std::shared_ptr<stored_queue>> begin_round(const store_contents& contents,
-                                                         const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
+                                                         const consumer_positions& consumers,
+                                                         const clock_jumps& clock,
+                                                         wall_time_ms now);
   void finish_round() { is_finished_ = true; }
 
 private:

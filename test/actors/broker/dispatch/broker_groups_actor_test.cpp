@@ -1,8 +1,8 @@
 #include <doctest/doctest.h>
 
-#include "support/broker_stage.hpp"
 #include "actors/broker/dispatch/used_topics.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
+#include "support/broker_stage.hpp"
 
 namespace cafmq::broker_groups_actor_test {
 namespace {
@@ -127,7 +127,8 @@ TEST_CASE_FIXTURE(with_groups,
   CHECK(system.ask<group_progress>(metadata, load_offsets{{"without an actor"}})->offsets.empty());
 }
 
-TEST_CASE_FIXTURE(with_groups, "broker: only the groups that have used a topic hear of its deletion") {
+TEST_CASE_FIXTURE(with_groups,
+                  "broker: only the groups that have used a topic hear of its deletion") {
   const auto is_told = [&](const char* name) {
     if (!show(name)) REQUIRE(create(topic(name)));
     seen->forgotten.clear();

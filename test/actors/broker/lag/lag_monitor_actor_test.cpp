@@ -30,9 +30,13 @@ struct monitored {
               published_group group{{}, {{{{"orders"}, {0}}, {.committed = {0}}}}};
               group.validity = validity;
               auto promise = self->make_response_promise();
-              auto respond = [=]() mutable { promise.deliver(group_publication{std::make_shared<published_group>(group)}); };
-              if (group_delay > 0ms) system.later(group_delay, respond);
-              else if (!are_groups_silent) respond();
+              auto respond = [=]() mutable {
+                promise.deliver(group_publication{std::make_shared<published_group>(group)});
+              };
+              if (group_delay > 0ms)
+                system.later(group_delay, respond);
+              else if (!are_groups_silent)
+                respond();
               return promise;
             },
             [this, self](const scan_selections& request) {
@@ -109,7 +113,8 @@ TEST_CASE_FIXTURE(monitored,
 
 TEST_CASE_FIXTURE(monitored, "lag_monitor: only a first count that advances gets more time") {
   const auto accuracy_within = [&](std::chrono::milliseconds limit) {
-    const auto found = system.await<lag_snapshot>(monitor, get_lag_snapshot{false, 100ms, 100}, limit);
+    const auto found =
+      system.await<lag_snapshot>(monitor, get_lag_snapshot{false, 100ms, 100}, limit);
     REQUIRE(found);
     return found->groups.back()->details.accuracy;
   };

@@ -190,7 +190,8 @@ TEST_CASE("manifest: the text keeps every field, and a changed byte is noticed")
   }
 }
 
-TEST_CASE_FIXTURE(retention_stage, "manifest: a checkpoint lists the changed queues, and saves all") {
+TEST_CASE_FIXTURE(retention_stage,
+                  "manifest: a checkpoint lists the changed queues, and saves all") {
   const auto listed_by_writer = [&] {
     const auto job = store->start_flush(true);
     REQUIRE(sync(job));

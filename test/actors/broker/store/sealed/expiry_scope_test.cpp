@@ -12,7 +12,8 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   expiry_scope scope;
   topic_retentions own;
   const auto visited = [&] {
-    const auto queues = scope.begin_round(*store->contents(), consumer_positions{groups, own}, {}, now);
+    const auto queues =
+      scope.begin_round(*store->contents(), consumer_positions{groups, own}, {}, now);
     scope.finish_round();
     return queues.size();
   };
