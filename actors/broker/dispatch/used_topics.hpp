@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/broker/topic_readers.hpp"
+#include "messages/message.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
