@@ -36,6 +36,9 @@ ALSO_ALLOWED = [
 UMBRELLAS = ("messages/handles.hpp", "messages/type_ids.hpp", "messages/server_messages.hpp")
 SIMULATOR_USERS = ("runtime/testing/", "runtime/cli/")
 NOT_CODE = re.compile(r"""//[^\n]*|R"(\w*)\(.*?\)\1"|'\\?.'|"(?:[^"\\\n]|\\.)*" """.strip(), re.S)  # comments and literals
+# A search in an error's text, or its comparison with a literal. Text that was copied to another name first is not found.
+TEXT_MATCH = re.compile(r'(\bsentence(\((?:[^()]|\([^()]*\))*\))?|\bwhat\(\)|\b(problem|refusal|obstacle))'
+                        r"""(\s*\.(r?find|starts_with|ends_with|contains)\((?!')| [!=]= "[^"])""")
 
 SEVERITIES = ["debug", "info", "warn", "error"]
 EVENT_SECTIONS = {"Errors": "error", "Warnings": "warn", "Information": "info", "Details": "debug"}
@@ -113,6 +116,8 @@ def faults_of(path):
         yield f"{path}: bypasses authorization: an adapter reaches the broker through broker_port, as the request's principal"
     if re.fullmatch(r"actors/gateway/[^/]+", path) and "messages/remoting/" in code:
         yield f"{path}: knows one protocol, but serves all: move that part into the protocol's folder"
+    for match in TEXT_MATCH.finditer(code) if layer in LAYERS else ():
+        yield f"{path}: '{match.group()}' recognizes an error by its text: use code_of, reason_of or a field"
     if re.fullmatch(r"(actors|runtime)/[^/]+", path):
         yield f"{path}: belongs to no subsystem: move it into a folder"
     if layer == "actors" and path not in PURE_EXCEPTIONS and not re.search(r"_actor\.(hpp|cpp)$", path):

@@ -58,7 +58,7 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
   // RocketMQ has no code for is_slave. Proxies and CafMQ's clients wait for the new master then.
   // Nor for outcome_unknown, after which CafMQ's clients repeat a send at the same broker.
   if (to.via || cafmq::code_of(why) == errc::is_slave
-      || cafmq::code_of(why) == errc::outcome_unknown)
+      || cafmq::code_of(why) == errc::outcome_unknown || reason_of(why) != error_reason::none)
     return answer(self, to, remoting::native_failure(why));
   answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
 }
