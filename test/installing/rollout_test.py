@@ -74,9 +74,10 @@ def test_good_and_bad_settings_fail_no_send(site):
         assert "replicas of broker broker-a differ in store.fileReservedTime" in site.cafmq("doctor", code=1)
         site.install(*THREE)
         assert "differ" not in site.cafmq("doctor", code=None)
-        before = site.processes()
-        site.on("mq2", "cafmq cluster rollout")
-        assert len(site.processes().items() - before.items()) == 2
+        for user in "", "CAFMQ_CONFIG=cluster/operator/security/admin.json":
+            before = site.processes()
+            site.on("mq2", f"{user} cafmq cluster rollout")
+            assert len(site.processes().items() - before.items()) == 2
 
 
 def test_a_needed_node_is_not_stopped(site):

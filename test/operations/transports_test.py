@@ -84,6 +84,55 @@ def test_masters_controllers_and_a_drain(nodes):
     assert [line["brokerName"] for line in nodes.ask("message scheduled orders")] == ["broker-b"]
 
 
+def test_benchmarks(nodes):
+    for mode in "sync", "pipelined", "batched", "transaction":
+        sent, = nodes.ask(f"bench send orders --count 32 --mode {mode}")
+        assert (sent["messages"], sent["failed"]) == (32, 0), mode
+    assert nodes.ask("bench consume orders --group readers --count 128")[0]["messages"] == 128
+    assert nodes.ask("bench end-to-end orders --count 32")[0]["messages"] == 32
+    assert nodes.ask("bench latency orders --rate 100 --seconds 0.2")[0]["messages"] == 20
+
+
+def test_a_forced_election_and_its_resend(nodes):
+    master, slave = nodes.replicas("broker-a")
+    successor = 3 - nodes.master_status("broker-a")["member"]
+    nodes.run("produce orders", text="early")
+    slave.stop()
+    nodes.await_master(1)
+    nodes.run("topic create fresh --queues 3")
+    nodes.run("group set billing --retries 3")
+    ids = [nodes.ask(f"produce {line}", text="late")[0]["msgId"]
+           for line in ("fresh", "orders --delay 1h", "orders --transaction unknown")]
+    master.stop()
+    slave.start()
+    nodes.run("cluster promote broker-a", successor, "--force", "--at", slave.ready["broker"])
+    master.start()
+    assert nodes.replicas("broker-a") == (slave, master)
+
+    store = nodes.folder / f"broker-a-{3 - successor}"
+    resent, = nodes.ask("store truncated", store, "--resend")
+    assert (resent["sent"], resent["refused"], resent["restored"]) == (3, 0, ["topic fresh", "group billing"])
+    for one, line in zip(ids, ("message find fresh --begin 0", "message scheduled orders", "transaction list"), strict=True):
+        assert one in nodes.cafmq(line, "--json"), line
+    assert not nodes.ask("store truncated", store)
+
+
+@pytest.mark.parametrize("user", ["operator", "admin"])
+def test_a_restart_of_a_secured_cluster(user):
+    with Cluster() as cluster:
+        for name in "name-server", "broker-a":
+            cluster.add(name, cluster.shipped_settings(f"single-master/{name}"))
+        cluster.secure()
+        cluster.environment["CAFMQ_CONFIG"] = str(cluster.security / f"{user}.json")
+        cluster.callback(cluster.run, "cluster stop nodes", code=None)
+        before = {line["pid"] for line in cluster.ask("cluster start nodes")}
+        cluster.run("topic create orders")
+        cluster.run("produce orders", text="kept")
+        after = {line["pid"] for line in cluster.ask("cluster restart nodes")}
+        assert len(after - before) == 2
+        assert cluster.cafmq("consume orders --group audit --from first --count 1") == "kept\n"
+
+
 def without_numbers(value):
     """Times, rates and positions change between two commands."""
     if isinstance(value, dict):
@@ -93,7 +142,7 @@ def without_numbers(value):
     return 0 if type(value) in (int, float) else value
 
 
-def test_a_password_sees_two_sites_as_a_certificate_does():
+def test_a_password_sees_and_moves_two_sites_as_a_certificate_does():
     with Cluster() as cluster:
         cluster.run("cluster init init --sites east,west --hosts", ",".join(EAST), "--standby-hosts", ",".join(WEST))
         for role in "name-server", "broker-a":
@@ -112,5 +161,17 @@ def test_a_password_sees_two_sites_as_a_certificate_does():
 
         for line in "cluster show", f"cluster show -n {EAST[0]}:9876", "doctor", "config get":
             assert without_numbers(cluster.ask(line, env=password)) == without_numbers(cluster.ask(line)), line
+
+        cluster.environment = password
+        cluster.add_user("viewer", "Cluster:* Get")
         for line in "cluster promote broker-a 2 --force", "site promote west --yes":
-            assert "an operator's certificate" in cluster.run(line, env=password, code=(1, 2)).stderr
+            assert "permission" in cluster.run(f"{line} --set accessKey=viewer --set secretKey=secret", code=1).stderr
+        cluster.run("topic create orders")
+        cluster.run("produce orders", text="kept")
+        assert cluster.ask("site promote west --yes")[0]["address"].split(":")[0] in WEST
+        wait_for(lambda: cluster.run("doctor", code=None).returncode == 0, "east is the standby")
+        for name, node in cluster.nodes.items():
+            if name.split("-")[0] in WEST:
+                node.kill()
+        assert cluster.ask("site promote east --force --yes")[0]["address"].split(":")[0] in EAST
+        assert cluster.cafmq("consume orders --group audit --from first --count 1") == "kept\n"
