@@ -12,13 +12,7 @@
 namespace cafmq {
 
 /// The value of `section.key`; nullopt if the broker does not show it.
-inline std::optional<std::string> setting_in(const broker_settings& settings,
-                                             const std::string& key) {
-  const auto start = key + "=";
-  for (const auto& line : settings.lines)
-    if (line.starts_with(start)) return line.substr(start.size());
-  return std::nullopt;
-}
+std::optional<std::string> setting_in(const broker_settings& settings, const std::string& key);
 
 /// Whether brokerPermission has this bit of `permission`.
 inline bool is_permitted_by(const broker_settings& settings, std::int32_t wanted) {

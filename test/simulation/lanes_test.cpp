@@ -5,8 +5,8 @@
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/lane_json.hpp"
 #include "messages/codec/properties.hpp"
-#include "messages/group_flow.hpp"
 #include "messages/names.hpp"
+#include "messages/server_messages.hpp"
 #include "messages/topic_retention.hpp"
 #include "support/producing_stage.hpp"
 
