@@ -7,10 +7,12 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/retransmission_limit.hpp"
+#include "runtime/system/basp_link.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -24,13 +26,17 @@ using network::operation;
 class offloaded_socket : public network::event_handler,
                          public std::enable_shared_from_this<offloaded_socket> {
 public:
+  using output = std::variant<std::vector<char>, remote_message>;
+
   offloaded_socket(network::multiplexer& main, network::multiplexer& io, int socket,
                    link_transport transport)
       : event_handler(dynamic_cast<network::default_multiplexer&>(io), socket), main_(main),
         transport_(std::move(transport)), backlog_(backlog_of(main)) {}
 
   /// `on_input` is called on the main loop when `take` has news, until `graceful_shutdown`.
-  void start(std::function<void()> on_input) {
+  /// Without `link`, all input goes there.
+  void start(std::function<void()> on_input, std::shared_ptr<basp_link> link) {
+    link_ = std::move(link);
     on_input_ = std::move(on_input);
     post(&offloaded_socket::resume_reading);
   }
@@ -40,28 +46,32 @@ public:
     bytes.clear();
     const std::lock_guard lock{mutex_};
     bytes.swap(inbound_);
-    if (bytes.size() >= inbound_bytes_max) post(&offloaded_socket::resume_reading);
     return !has_ended_;
   }
 
-  /// Leaves `bytes` empty.
-  void send(std::vector<char>& bytes) {
+  /// All that was taken is consumed, so later messages cannot overtake it.
+  void confirm_input() {
+    const std::lock_guard lock{mutex_};
+    if (!inbound_.empty()) return;
+    awaits_main_loop_ = false;
+    if (std::exchange(has_held_input_, false)) post(&offloaded_socket::resume_reading);
+  }
+
+  /// Any thread may call it.
+  void send(output next) {
     {
       const std::lock_guard lock{mutex_};
-      if (outbound_.empty())
-        outbound_.swap(bytes);
-      else
-        outbound_.insert(outbound_.end(), bytes.begin(), bytes.end());
-      bytes.clear();
-      backlog_.report(fd(), unwritten_ + outbound_.size(), false);
-      if (std::exchange(is_writing_, true)) return;
+      if (has_ended_) return;
+      queued_.push_back(std::move(next));
+      if (queued_.size() > 1) return;
     }
-    post(&offloaded_socket::write);
+    post(&offloaded_socket::send_queued);
   }
 
   /// What was sent is still written.
   void graceful_shutdown() override {
     on_input_ = nullptr;
+    if (link_) link_->close();
     post(&offloaded_socket::drain);
   }
 
@@ -92,12 +102,13 @@ private:
   void removed_from_loop(operation) override {}
 
   void resume_reading() {
-    if (!is_draining_) activate();
+    if (is_draining_) return;
+    activate();
+    dispatch();
   }
 
   void read() {
     std::array<char, std::size_t{64} * 1024> piece;
-    bool is_news = false;
     transport_.begin_turn();
     for (;;) {
       std::size_t size = 0;
@@ -105,33 +116,65 @@ private:
           == network::rw_state::failure)
         return end();
       if (size == 0) break;
-      const std::lock_guard lock{mutex_};
-      is_news = is_news || inbound_.empty();
-      inbound_.insert(inbound_.end(), piece.data(), piece.data() + size);
-      if (inbound_.size() >= inbound_bytes_max) passivate();
+      received_.insert(received_.end(), piece.data(), piece.data() + size);
     }
-    if (is_news) notify();
+    dispatch();
+  }
+
+  void dispatch() {
+    if (received_.empty()) return;
+    std::unique_lock lock{mutex_};
+    if (awaits_main_loop_) {
+      has_held_input_ = true;
+      if (received_.size() >= inbound_bytes_max) passivate();
+      return;
+    }
+    lock.unlock();
+    auto rest = link_ ? link_->dispatch(received_, std::chrono::steady_clock::now())
+                      : std::exchange(received_, {});
+    if (rest.empty()) return;
+    lock.lock();
+    inbound_ = std::move(rest);
+    awaits_main_loop_ = true;
+    lock.unlock();
+    notify();
+  }
+
+  /// Also while the socket is full: the backlog counts only what is serialized.
+  void serialize_queued() {
+    {
+      const std::lock_guard lock{mutex_};
+      taken_.swap(queued_);
+    }
+    for (const auto& one : taken_)
+      if (const auto* bytes = std::get_if<std::vector<char>>(&one))
+        outbound_.insert(outbound_.end(), bytes->begin(), bytes->end());
+      else
+        std::get<remote_message>(one).serialize(backend(), outbound_);
+    backlog_.report(fd(), unwritten_ + outbound_.size(), false);
+    taken_.clear();
+  }
+
+  void send_queued() {
+    serialize_queued();
+    if (!is_writing_) write();
   }
 
   void write() {
-    std::unique_lock lock{mutex_};
     if (unwritten_ == 0) {
       current_.clear();
       current_.swap(outbound_);
       unwritten_ = current_.size();
     }
-    lock.unlock();
     std::size_t size = 0;
     if (unwritten_ > 0
         && transport_.write_some(size, fd(), &current_[current_.size() - unwritten_], unwritten_)
              == network::rw_state::failure)
       return end();
-    lock.lock();
     unwritten_ -= size;
     backlog_.report(fd(), unwritten_ + outbound_.size(), true);
-    const bool has_more = is_writing_ = unwritten_ > 0 || !outbound_.empty();
-    lock.unlock();
-    if (has_more) return backend().add(operation::write, fd(), this);
+    is_writing_ = unwritten_ > 0 || !outbound_.empty();
+    if (is_writing_) return backend().add(operation::write, fd(), this);
     backend().del(operation::write, fd(), this);
     if (is_draining_) end();
   }
@@ -139,6 +182,7 @@ private:
   void drain() {
     is_draining_ = true;
     passivate();
+    serialize_queued();
     write();
   }
 
@@ -146,7 +190,10 @@ private:
     {
       const std::lock_guard lock{mutex_};
       has_ended_ = true;
+      inbound_.insert(inbound_.end(), received_.begin(), received_.end());
+      taken_.swap(queued_);
     }
+    taken_.clear();
     ::shutdown(fd(), SHUT_WR);
     passivate();
     backend().del(operation::write, fd(), this);
@@ -157,18 +204,24 @@ private:
 
   network::multiplexer& main_;
   std::function<void()> on_input_; // of the main loop
+  std::shared_ptr<basp_link> link_;
 
-  link_transport transport_; // of the I/O loop, like the next three
+  link_transport transport_; // of the I/O loop, like the rest of this block
+  backlog_entry backlog_;
   std::shared_ptr<offloaded_socket> self_;
+  std::vector<char> received_;
+  std::vector<output> taken_; // from `queued_`
+  std::vector<char> outbound_;
   std::vector<char> current_;
+  std::size_t unwritten_ = 0; // at the end of `current_`
+  bool is_writing_ = false;
   bool is_draining_ = false;
 
-  std::mutex mutex_; // guards what follows; only the I/O loop changes the last two
-  backlog_entry backlog_;
+  std::mutex mutex_; // guards what follows; only the I/O loop changes the last
   std::vector<char> inbound_;
-  std::vector<char> outbound_;
-  bool is_writing_ = false;
-  std::size_t unwritten_ = 0; // at the end of `current_`
+  std::vector<output> queued_;
+  bool awaits_main_loop_ = false;
+  bool has_held_input_ = false;
   bool has_ended_ = false;
 };
 
@@ -185,13 +238,16 @@ public:
     wanted_ = config;
     if (std::exchange(is_launched_, true)) return;
     start_silence_timeout();
-    socket_->start(delivery());
+    const auto send = [weak = std::weak_ptr{socket_}](remote_message next) {
+      if (const auto socket = weak.lock()) socket->send(std::move(next));
+    };
+    socket_->start(delivery(), basp_link::open(parent(), hdl(), send));
   }
   void ack_writes(bool) override {}
   std::vector<char>& wr_buf() override { return unflushed_; }
   std::vector<char>& rd_buf() override { return message_; }
   void flush() override {
-    if (!unflushed_.empty()) socket_->send(unflushed_);
+    if (!unflushed_.empty()) socket_->send(std::exchange(unflushed_, {}));
   }
   void graceful_shutdown() override { close(false); }
   std::string addr() const override {
@@ -216,7 +272,8 @@ private:
     if (!pass_on()) return;
     const bool is_open = socket_->take(input_);
     position_ = 0;
-    if (pass_on() && !is_open) close(true);
+    if (!pass_on()) return;
+    is_open ? socket_->confirm_input() : close(true);
   }
 
   /// False: the broker actor takes no more.

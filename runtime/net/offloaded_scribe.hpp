@@ -7,7 +7,8 @@
 
 namespace cafmq {
 
-/// A connection for a broker actor on `main`, whose system calls and TLS run on `io`. It owns
+/// A connection for a broker actor on `main`, whose system calls and TLS run on `io`. So does the
+/// serialization of a `basp_link`. It owns
 /// `socket`, and does not acknowledge writes. `io` must run for as long as `main` does.
 caf::io::scribe_ptr make_offloaded_scribe(caf::io::network::multiplexer& main,
                                           caf::io::network::multiplexer& io, int socket,

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/basp_link.hpp"
 #include "runtime/system/event_loop.hpp"
 #include "runtime/system/loop_clock.hpp"
 #include "runtime/system/stall_watch.hpp"
@@ -44,6 +45,7 @@ public:
       threads_.emplace_back(
         [loop] { run_as_system_thread(loop->system(), [loop] { loop->run(); }); });
     }
+    if (!for_links.empty()) spawn_bypassed_basp_broker(*this);
     middleman::start();
   }
 
