@@ -3,6 +3,8 @@
 #include <array>
 #include <cstring>
 
+#include "messages/codec/big_endian.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -45,6 +47,16 @@ bool is_ascii(const char* from) {
   return (word & 0x8080808080808080u) == 0;
 }
 
+/// The hash of `stride` ASCII bytes. It combines neighbours in all lanes of one word: first bytes,
+/// then pairs, then halves. No lane overflows.
+std::uint32_t hash_of_stride(const char* from) {
+  constexpr std::uint64_t low_bytes = 0x00FF00FF00FF00FFU, low_pairs = 0x0000FFFF0000FFFFU;
+  auto word = load_big_endian<std::uint64_t>(reinterpret_cast<const std::uint8_t*>(from));
+  word = ((word >> 8) & low_bytes) * powers_of_31[1] + (word & low_bytes);
+  word = ((word >> 16) & low_pairs) * powers_of_31[2] + (word & low_pairs);
+  return static_cast<std::uint32_t>((word >> 32) * powers_of_31[4] + word);
+}
+
 } // namespace
 
 std::int32_t java_hash(std::string_view text, std::int32_t seed) {
@@ -52,9 +64,7 @@ std::int32_t java_hash(std::string_view text, std::int32_t seed) {
   for (std::size_t i = 0; i < text.size();) {
     // Keys are hashed a few times a message: several bytes at once, without waiting for each other.
     if (text.size() - i >= stride && is_ascii(text.data() + i)) {
-      hash *= powers_of_31[stride];
-      for (std::size_t j = 0; j < stride; ++j)
-        hash += powers_of_31[stride - 1 - j] * static_cast<std::uint8_t>(text[i + j]);
+      hash = hash * powers_of_31[stride] + hash_of_stride(text.data() + i);
       i += stride;
       continue;
     }

@@ -53,43 +53,62 @@ bool cut(std::span<const std::uint8_t>& rest, std::int64_t length, std::size_t n
   return true;
 }
 
-enum class reading : std::uint8_t { whole, too_short, too_long };
-
-/// Reads a record out of bytes that state its size; trusts nothing in them. One comparison bounds
-/// the fields before the body, because this runs several times a message.
-reading read_record(std::span<const std::uint8_t> bytes, record_view& r) {
-  if (bytes.size() < record_fixed_bytes_v1) return reading::too_short;
+/// Reads a record out of bytes that state its size; trusts nothing in them. This runs several times
+/// a message, so one comparison bounds the fields before the body, and the result is built in
+/// place.
+checked_record read_record(std::span<const std::uint8_t> bytes, std::int32_t magic) {
+  if (bytes.size() < record_fixed_bytes_v1) return {};
   const auto* from = bytes.data();
-  r.sys_flag = load_big_endian<std::int32_t>(from + at_sys_flag);
-  const record_layout layout{r.sys_flag};
-  const auto topic_length_bytes = static_cast<std::size_t>(r.magic == record_magic_v2 ? 2 : 1);
-  if (bytes.size() < layout.at_body() + topic_length_bytes + 2) return reading::too_short;
-  r.body_crc = load_big_endian<std::int32_t>(from + at_crc);
-  r.queue = {load_big_endian<std::int32_t>(from + at_queue_id)};
-  r.flag = load_big_endian<std::int32_t>(from + at_flag);
-  r.offset = {load_big_endian<std::int64_t>(from + at_queue_offset)};
-  r.position = {load_big_endian<std::int64_t>(from + at_position)};
-  r.born_timestamp = load_big_endian<std::int64_t>(from + at_born_timestamp);
-  r.born_host = read_host(from + at_born_host, layout.born_host_bytes);
-  r.store_timestamp = load_big_endian<std::int64_t>(from + layout.at_store_timestamp());
-  r.store_host = read_host(from + layout.at_store_host(), layout.store_host_bytes);
-  r.reconsume_times = load_big_endian<std::int32_t>(from + layout.at_reconsume_times());
-  r.prepared_transaction_offset =
-    load_big_endian<std::int64_t>(from + layout.at_reconsume_times() + 4);
-  if (bytes[layout.at_reconsume_times() + 4] != 0) r.prepared_transaction_offset = 0; // a checksum
+  const auto size = static_cast<std::int32_t>(bytes.size());
+  const auto flags = load_big_endian<std::int32_t>(from + at_sys_flag);
+  const record_layout layout{flags};
+  const auto topic_length_bytes = static_cast<std::size_t>(magic == record_magic_v2 ? 2 : 1);
+  if (bytes.size() < layout.at_body() + topic_length_bytes + 2) return {};
+  std::string_view body, topic, properties;
   auto rest = bytes.subspan(layout.at_body());
-  if (!cut(rest, load_big_endian<std::int32_t>(rest.data() - 4), topic_length_bytes, r.body))
-    return reading::too_short;
+  if (!cut(rest, load_big_endian<std::int32_t>(rest.data() - 4), topic_length_bytes, body))
+    return {};
   // A V1 topic length is one signed byte.
   const std::int64_t topic_length = topic_length_bytes == 2
                                       ? load_big_endian<std::int16_t>(rest.data())
                                       : load_big_endian<std::int8_t>(rest.data());
   rest = rest.subspan(topic_length_bytes);
-  if (!cut(rest, topic_length, 2, r.topic)) return reading::too_short;
+  if (!cut(rest, topic_length, 2, topic)) return {};
   const std::int64_t properties_length = load_big_endian<std::int16_t>(rest.data());
   rest = rest.subspan(2);
-  if (!cut(rest, properties_length, 0, r.properties)) return reading::too_short;
-  return rest.empty() ? reading::whole : reading::too_long;
+  if (!cut(rest, properties_length, 0, properties)) return {};
+  if (!rest.empty()) return {record_kind::invalid, size, {}};
+  const auto* prepared = from + layout.at_reconsume_times() + 4;
+  const bool is_checksum = *prepared != 0;
+  return {record_kind::valid,
+          size,
+          {.size = size,
+           .magic = magic,
+           .body_crc = load_big_endian<std::int32_t>(from + at_crc),
+           .queue = {load_big_endian<std::int32_t>(from + at_queue_id)},
+           .flag = load_big_endian<std::int32_t>(from + at_flag),
+           .offset = {load_big_endian<std::int64_t>(from + at_queue_offset)},
+           .position = {load_big_endian<std::int64_t>(from + at_position)},
+           .sys_flag = flags,
+           .born_timestamp = load_big_endian<std::int64_t>(from + at_born_timestamp),
+           .born_host = read_host(from + at_born_host, layout.born_host_bytes),
+           .store_timestamp = load_big_endian<std::int64_t>(from + layout.at_store_timestamp()),
+           .store_host = read_host(from + layout.at_store_host(), layout.store_host_bytes),
+           .reconsume_times = load_big_endian<std::int32_t>(from + layout.at_reconsume_times()),
+           .prepared_transaction_offset = is_checksum ? 0 : load_big_endian<std::int64_t>(prepared),
+           .body = body,
+           .topic = topic,
+           .properties = properties}};
+}
+
+checked_record read_first_record(std::span<const std::uint8_t> bytes) {
+  if (bytes.size() < 8) return {};
+  auto size = load_big_endian<std::int32_t>(bytes.data());
+  auto magic = load_big_endian<std::int32_t>(bytes.data() + at_magic);
+  if (magic == blank_magic) return {record_kind::blank, size, {}};
+  if (magic != record_magic_v1 && magic != record_magic_v2) return {};
+  if (size < 0 || bytes.size() < static_cast<std::size_t>(size)) return {};
+  return read_record(bytes.first(static_cast<std::size_t>(size)), magic);
 }
 
 std::span<const std::uint8_t> bytes_of(std::string_view text) {
@@ -115,28 +134,15 @@ bool lacks_sector(std::string_view text, log_position at) {
 
 } // namespace
 
-checked_record check_record(std::span<const std::uint8_t> bytes, body_check check) {
-  if (bytes.size() < 8) return {};
-  auto size = load_big_endian<std::int32_t>(bytes.data());
-  auto magic = load_big_endian<std::int32_t>(bytes.data() + at_magic);
-  if (magic == blank_magic) return {record_kind::blank, size, {}};
-  if (magic != record_magic_v1 && magic != record_magic_v2) return {};
-  if (size < 0 || bytes.size() < static_cast<std::size_t>(size)) return {};
-  checked_record result{record_kind::invalid, 0, {}};
-  auto& record = result.record;
-  record.size = size;
-  record.magic = magic;
-  switch (read_record(bytes.first(static_cast<std::size_t>(size)), record)) {
-    case reading::whole: break;
-    case reading::too_short: return {};
-    case reading::too_long: return {record_kind::invalid, size, {}};
-  }
-  if (check != body_check::skip && !matches_checksum(bytes, record)) return {};
-  if (check == body_check::crc && !record.body.empty()
-      && masked_crc32(bytes_of(record.body)) != record.body_crc)
-    return {};
-  result.kind = record_kind::valid;
-  result.size = size;
+[[gnu::flatten]] checked_record check_record(std::span<const std::uint8_t> bytes,
+                                             body_check check) {
+  auto result = read_first_record(bytes); // every path returns it, so it is not copied
+  if (check == body_check::skip || result.kind != record_kind::valid) return result;
+  const auto& record = result.record;
+  if (!matches_checksum(bytes, record)
+      || (check == body_check::crc && !record.body.empty()
+          && masked_crc32(bytes_of(record.body)) != record.body_crc))
+    result = {};
   return result;
 }
 

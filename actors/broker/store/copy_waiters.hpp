@@ -95,12 +95,16 @@ public:
   /// came.
   template <class Tell>
   void settle(time_point now, bool has_lease, Tell&& tell) {
-    std::erase_if(waiting_, [&](waiter& one) {
+    const auto is_settled = [&](waiter& one) {
       const auto verdict = judge(one.end, now - one.since, has_lease, one.patience);
       if (verdict == copy_verdict::wait) return false;
       tell(one.ticket, verdict);
       return true;
-    });
+    };
+    // Usually only the oldest leave, and then the others need not move.
+    while (!waiting_.empty() && is_settled(waiting_.front()))
+      waiting_.pop_front();
+    std::erase_if(waiting_, is_settled);
   }
   /// Ends all waiting.
   template <class Tell>

@@ -27,6 +27,8 @@ TEST_CASE("java_hash: texts of any length hash as String.hashCode says") {
     CHECK(java_hash(text, -77) == by_definition(text, -77));
     text += static_cast<char>(' ' + length);
   }
+  const std::string highest(32, '\x7f');
+  CHECK(java_hash(highest) == by_definition(highest));
 }
 
 // Values of String.hashCode for these literals.
