@@ -25,6 +25,7 @@ outgoing_run& outbox::run_of(const topic_name& topic) {
     if (run->topic == topic) return *run;
   auto& run = runs_.emplace_back(outgoing_run{topic, {}, {}});
   run.drafts.reserve(last_run_bytes_);
+  run.sends.reserve(last_run_sends_);
   return run;
 }
 
@@ -32,6 +33,7 @@ std::vector<outgoing_run> outbox::take() {
   std::lock_guard lock{mutex_};
   woken_ = false;
   last_run_bytes_ = runs_.size() == 1 ? runs_.front().drafts.size() : 0;
+  last_run_sends_ = runs_.size() == 1 ? runs_.front().sends.size() : 0;
   return std::exchange(runs_, {});
 }
 

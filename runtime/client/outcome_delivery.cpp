@@ -39,6 +39,7 @@ void outcome_delivery::settle(std::int64_t messages, std::int64_t bytes) {
     if (messages > 0) post_->sends->release(messages, bytes);
     return;
   }
+  last_turn_calls_ = settled.calls.size();
   {
     std::lock_guard lock{post_->mutex};
     if (!post_->is_finished) {

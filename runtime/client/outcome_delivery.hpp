@@ -37,6 +37,7 @@ public:
   void wake(one_shot_event& event) { woken_.add(event); }
   template <class T>
   void call(callback<T> what, result<T> outcome) {
+    if (calls_.empty()) calls_.reserve(last_turn_calls_);
     calls_.push_back(call_of<T>{std::move(what), std::move(outcome)});
   }
   /// Runs something else of the program among the callbacks.
@@ -81,6 +82,7 @@ private:
 
   wake_chain woken_;
   std::vector<call_any> calls_;
+  std::size_t last_turn_calls_ = 0;
   std::shared_ptr<post> post_;
 };
 
