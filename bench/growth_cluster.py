@@ -33,16 +33,17 @@ TIMERS_PER_STEP = 10_000
 
 
 class Cluster:
-    def __init__(self, folder: pathlib.Path, program: str, store: dict[str, Any], cleanup: contextlib.ExitStack) -> None:
+    def __init__(self, folder: pathlib.Path, program: str, store: dict[str, Any], cleanup: contextlib.ExitStack, io_threads: int) -> None:
+        self._io_threads = io_threads
         self._files, self._program, self._store, self._cleanup = folder / "cluster", program, store, cleanup
-        self._user = "shop", secrets.token_hex(16)
+        self.user = "shop", secrets.token_hex(16)
         self._sizes: dict[str, int] = collections.defaultdict(int)
         run_to_end([program, "cluster", "init", str(self._files), "--hosts", ",".join(HOSTS)], timeout_seconds=WAIT_SECONDS)
         self._tls = ssl.create_default_context(cafile=self._files / "operator/security/authority.pem")
         self.name_servers = {host: self._start_node(host, "name-server") for host in HOSTS}
         self.brokers = {host: self._start_node(host, wire.BROKER) for host in HOSTS}
         self.await_replicas()
-        (folder / "password").write_text(self._user[1])
+        (folder / "password").write_text(self.user[1])
         self.command("user", "create", "shop", "--password-file", str(folder / "password"))
         for kind in ("Topic", "Group", "Cluster"):
             self.command("acl", "allow", "shop", f"{kind}:*", "All")
@@ -53,7 +54,7 @@ class Cluster:
         home = self._files / host
         node = Node(name, home, program=self._program, seconds=WAIT_SECONDS)
         settings = json.loads(node.file.read_text().replace("/var/lib/cafmq", f"{home}/data").replace("/etc/cafmq", str(home)))
-        settings.setdefault("node", {}).update(ioThreads=4, busyPollMicros=0)
+        settings.setdefault("node", {}).update(ioThreads=self._io_threads, busyPollMicros=0)
         settings.get("store", {}).update(self._store)
         self._cleanup.callback(node.kill)
         return node.configure(settings).start()
@@ -85,7 +86,7 @@ class Cluster:
 
     def connect(self, port: int = BROKER_PORT) -> wire.Connection:
         """To the master's machine."""
-        return self._cleanup.enter_context(contextlib.closing(wire.Connection(self.master, port, self._tls, self._user)))
+        return self._cleanup.enter_context(contextlib.closing(wire.Connection(self.master, port, self._tls, self.user)))
 
     def scrape(self, host: str) -> Iterator[str]:
         """In pieces of whole lines, because work on one long text would stall the threads that measure pauses."""
@@ -131,7 +132,8 @@ def positive(text: str) -> int:
 def running_cluster(options: argparse.Namespace) -> Iterator[Cluster]:
     with private_network(), contextlib.ExitStack() as cleanup:
         folder = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-bench-growth-", dir=options.work))
-        yield Cluster(pathlib.Path(folder).resolve(), str(pathlib.Path(options.program).resolve()), options.store, cleanup)
+        yield Cluster(pathlib.Path(folder).resolve(), str(pathlib.Path(options.program).resolve()), options.store, cleanup,
+                      getattr(options, "io_threads", 4))
 
 
 def run_benchmark(parser: argparse.ArgumentParser, meets_targets: Callable[[Cluster, argparse.Namespace], bool]) -> int:

@@ -7,6 +7,8 @@ from typing import Any
 DOCS = pathlib.Path(__file__).resolve().parent.parent / "docs"
 BEGIN, END = "<!-- bench/deployed --write -->\n", "<!-- end of its output -->\n"
 BAR_PIXELS, CHART_ROW_PIXELS = 380, 76
+GROUPS = ("apache", "nats", "kafka", "floor")
+DETAILS = ("pipelined: sent", "p99.9", "maximum")  # how the names of the rows end that the manual omits
 Row = dict[str, Any]
 
 
@@ -20,9 +22,20 @@ def with_range(row: Row, side: str) -> str:
     return rounded(row[side]) + (f" ({rounded(limits[0])} to {rounded(limits[1])})" if limits else "")
 
 
+def ratio_with_range(row: Row) -> str:
+    """The range pairs each side's lowest round with the other's highest."""
+    ours, peer = row.get("oursRange"), row.get("peerRange")
+    limits = f" ({rounded(ours[0] / peer[1], 2)} to {rounded(ours[1] / peer[0], 2)})" if ours and peer and peer[0] else ""
+    return rounded(row["ratio"], 2) + limits
+
+
+def manual_rows(rows: list[Row]) -> list[Row]:
+    return [row for row in rows if row["group"] in GROUPS and not row["name"].endswith(DETAILS)]
+
+
 def table(rows: list[Row]) -> str:
     lines = [["Workload", "Unit", "CafMQ", "Compared with", "Its result", "Ratio"], ["---"] * 6]
-    lines += [[row["name"], row["unit"], with_range(row, "ours"), row["peerName"] or "", with_range(row, "peer"), rounded(row["ratio"], 2)]
+    lines += [[row["name"], row["unit"], with_range(row, "ours"), row["peerName"] or "", with_range(row, "peer"), ratio_with_range(row)]
               for row in rows]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
@@ -50,5 +63,5 @@ def chart(rows: list[Row]) -> str:
 
 def write(rows: list[Row], method: str) -> None:
     page = DOCS / "performance.md"
-    page.write_text(with_table(page.read_text(), rows, method))
+    page.write_text(with_table(page.read_text(), manual_rows(rows), method))
     (DOCS / "pictures/performance.svg").write_text(chart([row for row in rows if row["name"].endswith("sent and consumed")]))

@@ -7,11 +7,13 @@ import functools
 import json
 import os
 import pathlib
+import sys
 import time
 from typing import Any
 
 import stories
 from harness import ports
+from lib import warmth
 from lib.packages import cache_directory, compiled_java
 from lib.processes import BenchError, Child, memory_bytes, wait_until
 from peers import remoting_request, rocketmq
@@ -23,6 +25,8 @@ from recommended_side import SENDERS, RecommendedCluster
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "peers"
 JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
+JVM = (*HEAP, *warmth.JVM_OPTIONS)
+WARM_UP_WINDOW_SECONDS, WARM_UP_WINDOWS_MAX = 15, 60
 WORKLOADS = ("remoting", "grpc", "pop")  # each has its own topic and group
 ADMIN = ("admin", "secret-of-admin")
 CREATE_USER, CREATE_ACL = 3001, 3006
@@ -46,7 +50,6 @@ class JavaSide(Side):
     """One JVM sends and consumes. Its senders wait between the rounds."""
 
     slow_to_warm = True
-    warm_seconds = 45
     resume_seconds = 3
     user = USER
     client: Child | None = None
@@ -64,11 +67,28 @@ class JavaSide(Side):
             self.client.kill()
         self._totals: list[dict[str, float]] = []
         program = self._grpc if workload == "grpc" else ["-Dtls.enable=true", f"-Dpop={workload == 'pop'}", *self._remoting]
-        self.client = self.spawn(["java", *HEAP, f"-Duser.home={self.folder}", *program, self.endpoint(workload), f"{TOPIC}-{workload}",
+        self.client = self.spawn(["java", *JVM, f"-Duser.home={self.folder}", *program, self.endpoint(workload), f"{TOPIC}-{workload}",
                                   str(SIZE), str(SENDERS), f"readers_{workload}", *self.user], on_line=self._note)
         wait_until(lambda: self._totals and self._totals[-1]["consumed"], timeout_seconds=START_SECONDS, child=self.client,
                    what="the first consumed message", poll_seconds=0.2)
-        self._totals_after(0 if quick else self.warm_seconds)
+        self._windows: list[warmth.Window] = []
+        while not quick and not warmth.is_warm(self._windows) and len(self._windows) < WARM_UP_WINDOWS_MAX:
+            used = self.used_in(WARM_UP_WINDOW_SECONDS)
+            self._windows.append(last := warmth.Window(used["messages"] / used["seconds"], used["compilerShare"]))
+            print(f"        warming up: {last.rate:,.0f} msg/s, JIT compilers {last.compiler_share:.0%}", file=sys.stderr, flush=True)
+
+    def require_warmth(self, quick: bool) -> None:
+        if not quick and not warmth.is_warm(self._windows):
+            raise BenchError(f"the load is not warm after {WARM_UP_WINDOWS_MAX * WARM_UP_WINDOW_SECONDS} s")
+
+    def used_in(self, seconds: int) -> dict[str, float]:
+        """From the client's last report on. `messages` is the mean of sends and receipts, since the backlog changes."""
+        before, processes = self._totals[-1], list(filter(None, [self.client, *self.servers]))
+        pids = [one.pid for one in processes]
+        compiling, cpu = warmth.compiler_seconds(pids), cpu_of(processes)
+        used = {key: value - before[key] for key, value in self._totals_after(seconds).items()}
+        return used | {"messages": (used["sent"] + used["consumed"]) / 2,
+                       "compilerShare": (warmth.compiler_seconds(pids) - compiling) / (cpu_of(processes) - cpu)}
 
     def _note(self, seconds: float, text: str) -> None:
         if text.startswith("totals "):
@@ -82,17 +102,18 @@ class JavaSide(Side):
         return self._totals[-1]
 
     def run(self, workload: str, quick: bool) -> Figure:
-        """The rate is the mean of sends and receipts, since the backlog changes within a round."""
         paused = self.folder / f"{TOPIC}-{workload}.paused"
         paused.unlink(missing_ok=True)
-        before = self._totals_after(self.resume_seconds)
-        used = {key: value - before[key] for key, value in self._totals_after(rocketmq.WINDOW_SECONDS).items()}
+        self._totals_after(self.resume_seconds)
+        used = self.used_in(rocketmq.WINDOW_SECONDS)
         paused.touch()
         self._totals_after(1)
         if not used["consumed"] or used["failed"] > used["sent"] / 20:
             raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
-        messages = (used["sent"] + used["consumed"]) / 2
+        self.require_warmth(quick)
+        messages = used["messages"]
         return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages,
+                "compilerPercent": 100 * used["compilerShare"],
                 "anonBytes": sum(memory_bytes(one.pid)["anon"] for one in self.servers)}
 
 
@@ -121,7 +142,6 @@ class SecuredApache(JavaSide):
     """Its processes are stopped between the rounds, because they use the CPU when idle. Each makes its own certificate."""
 
     name = f"Apache RocketMQ {rocketmq.VERSION}"
-    warm_seconds = 90
     resume_seconds = rocketmq.RESUME_SECONDS
 
     def prepare(self) -> None:
@@ -132,7 +152,7 @@ class SecuredApache(JavaSide):
         home = self.folder / str(port)
         home.mkdir()
         (home / "node.conf").write_text("".join(f"{key}={value}\n" for key, value in (settings | {"listenPort": port}).items()))
-        self.servers.append(self.spawn(["java", *HEAP, f"-Duser.home={home}", "-cp", f"{JARS}/*", f"org.apache.rocketmq.{main_class}",
+        self.servers.append(self.spawn(["java", *JVM, f"-Duser.home={home}", "-cp", f"{JARS}/*", f"org.apache.rocketmq.{main_class}",
                                         "-c", str(home / "node.conf")], env=dict(os.environ, ROCKETMQ_HOME=str(home))))
         wait_until(functools.partial(ports.accepts, port), timeout_seconds=START_SECONDS, child=self.servers[-1], what=main_class,
                    poll_seconds=0.2)
@@ -168,7 +188,7 @@ class SecuredApache(JavaSide):
     def endpoint(self, workload: str) -> str:
         if workload != "grpc":
             return self._name_server
-        proxy = Proxy(self.folder / "proxy", self._name_server, HEAP, **PROXY_SETTINGS)
+        proxy = Proxy(self.folder / "proxy", self._name_server, JVM, **PROXY_SETTINGS)
         self._cleanup.callback(proxy.child.kill)
         self.servers.append(proxy.child)
         proxy.await_ready()

@@ -3,10 +3,14 @@
 import collections
 import contextlib
 import pathlib
+import subprocess
+from collections.abc import Iterator
 
-from lib.processes import TICKS_PER_SECOND
+from lib.processes import TICKS_PER_SECOND, BenchError
 
 LOOP_THREADS = ("caf.multiplexer", "cafmq.io.", "cafmq.link.")
+SERIAL_THREADS = ("caf.multiplexer", "cafmq.log", "cafmq.link.")  # one link cannot use two loops
+THROTTLE_PERIOD_NANOS = 10_000_000
 
 
 def thread_seconds(pid: int) -> dict[str, float]:
@@ -19,6 +23,39 @@ def thread_seconds(pid: int) -> dict[str, float]:
             key = name if name.startswith(LOOP_THREADS) else f"{name} {task.name}"
             found[key] += (int(fields[11]) + int(fields[12])) / TICKS_PER_SECOND
     return found
+
+
+def _serial_tasks(pid: int) -> list[tuple[str, pathlib.Path]]:
+    found = []
+    for task in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # it has exited
+            if (name := (task / "comm").read_text().strip()).rstrip("0123456789") in SERIAL_THREADS:
+                found.append((name, task))
+    return found
+
+
+def serial_micros(pid: int) -> dict[str, float]:
+    """CPU time of the threads whose work more cores do not divide."""
+    found: dict[str, float] = collections.defaultdict(float)
+    for name, task in _serial_tasks(pid):
+        found[name] += int((task / "schedstat").read_text().split()[0]) / 1e3
+    return found
+
+
+@contextlib.contextmanager
+def throttled(pid: int, thread: str, percent: int) -> Iterator[None]:
+    """Limits each thread of that name with SCHED_DEADLINE. A spare thread that starts meanwhile has no limit."""
+    def schedule(task: pathlib.Path, *policy: str) -> None:
+        done = subprocess.run(["chrt", *policy, "--pid", "0", task.name], capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise BenchError(f"{done.stderr.strip()}; throttling needs root, and a process that may use all cores")
+
+    with contextlib.ExitStack() as restore:
+        for task in (one for name, one in _serial_tasks(pid) if name == thread):
+            schedule(task, "--deadline", "--reset-on-fork", f"--sched-runtime={THROTTLE_PERIOD_NANOS * percent // 100}",
+                     f"--sched-period={THROTTLE_PERIOD_NANOS}")
+            restore.callback(schedule, task, "--other")
+        yield
 
 
 def wake_ups(pid: int) -> int:
