@@ -276,7 +276,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   // With several I/O threads the main loop is the serial part, and the log takes no time from it.
   inside.log = std::make_shared<log_host>(system, client_loops(system).empty());
   keep_until_end(system, inside.log);
-  const auto metadata = root.empty() ? files_in_memory() : files_in_directory(root + "/config");
+  const auto metadata = root.empty() ? files_in_memory() : files_of_store(root);
   if (config.authenticates()) {
     auto keeper = start_access_keeper(system, config, connector, inside.address);
     if (!keeper) return keeper.error();

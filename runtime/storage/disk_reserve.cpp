@@ -20,7 +20,7 @@ constexpr std::int64_t disk_parts = 32;
 
 void disk_reserve::keep() {
   std::lock_guard lock{mutex_};
-  if (is_kept_) return;
+  if (is_kept_ && ::access(path_.c_str(), F_OK) == 0) return; // metadata files release it, too
   const auto folder = path_.substr(0, path_.rfind('/'));
   struct statvfs disk {};
   if (::statvfs(folder.c_str(), &disk) != 0) return;

@@ -11,7 +11,7 @@ namespace cafmq {
 /// file, so that nobody else can take the room meanwhile. Thread-safe.
 class disk_reserve {
 public:
-  explicit disk_reserve(std::string path) : path_(std::move(path)) {}
+  explicit disk_reserve(const std::string& store_root) : path_(store_root + "/reserve") {}
 
   /// Makes the file, when it is not there and the disk has plenty of room.
   void keep();

@@ -14,8 +14,7 @@ namespace cafmq {
 class file_directory : public store_directory {
 public:
   /// `root` is made with the first file.
-  explicit file_directory(std::string root)
-      : root_(std::move(root)), reserve_(root_ + "/reserve") {}
+  explicit file_directory(std::string root) : root_(std::move(root)), reserve_(root_) {}
   ~file_directory() override;
 
   std::string description() const override { return root_; }

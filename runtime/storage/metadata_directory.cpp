@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "messages/errors.hpp"
+#include "runtime/storage/disk_reserve.hpp"
 
 namespace cafmq {
 
@@ -32,13 +33,21 @@ caf::error refused(const std::string& path, const char* what) {
   return make_error(errc::io_error, path + " cannot be " + what + ": " + std::strerror(errno));
 }
 
-/// Creates or overwrites; on disk when it returns.
-caf::expected<void> write_synced(const std::string& path, std::string_view text, mode_t mode) {
-  const descriptor file{::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)};
+/// Creates or overwrites; on disk when it returns. `reserve` may be null.
+caf::expected<void> write_synced(const std::string& path, std::string_view text, mode_t mode,
+                                 disk_reserve* reserve = nullptr) {
+  const auto makes_room = [&] {
+    return errno == ENOSPC && reserve != nullptr && reserve->release();
+  };
+  const auto create = [&] {
+    return ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+  };
+  const int first = create();
+  const descriptor file{first < 0 && makes_room() ? create() : first};
   if (file < 0) return refused(path, "created");
   while (!text.empty()) {
     const auto written = ::write(file, text.data(), text.size());
-    if (written < 0 && errno == EINTR) continue;
+    if (written < 0 && (errno == EINTR || makes_room())) continue;
     if (written < 0) return refused(path, "written");
     text.remove_prefix(static_cast<std::size_t>(written));
   }
@@ -106,16 +115,20 @@ caf::expected<void> replace_secret_file(const std::string& path, const std::stri
   return synced;
 }
 
-metadata_files files_in_directory(const std::string& directory) {
+namespace {
+
+metadata_files files_on_disk(const std::string& directory,
+                             const std::shared_ptr<disk_reserve>& reserve) {
   metadata_files files;
   files.read = [directory](const std::string& name) {
     return read_whole_file(directory + "/" + name);
   };
-  files.replace = [directory](const std::string& name,
-                              const std::string& text) -> caf::expected<void> {
+  files.replace = [directory, reserve](const std::string& name,
+                                       const std::string& text) -> caf::expected<void> {
     if (auto made = create_folder(directory); !made) return made;
     const std::string path = directory + "/" + name;
-    if (auto written = write_synced(path + ".tmp", text, 0644); !written) return written;
+    if (auto written = write_synced(path + ".tmp", text, 0644, reserve.get()); !written)
+      return written;
     // Between the renames only the former text is there, as .bak.
     if (::rename(path.c_str(), (path + ".bak").c_str()) != 0 && errno != ENOENT)
       return refused(path, "renamed");
@@ -127,6 +140,16 @@ metadata_files files_in_directory(const std::string& directory) {
     static_cast<void>(::rename(path.c_str(), (path + ".unreadable").c_str()));
   };
   return files;
+}
+
+} // namespace
+
+metadata_files files_in_directory(const std::string& directory) {
+  return files_on_disk(directory, nullptr);
+}
+
+metadata_files files_of_store(const std::string& root) {
+  return files_on_disk(root + "/config", std::make_shared<disk_reserve>(root));
 }
 
 metadata_files files_in_memory() {

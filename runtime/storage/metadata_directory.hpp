@@ -9,6 +9,10 @@ namespace cafmq {
 /// The files of `directory`, which is made when the first file is written.
 metadata_files files_in_directory(const std::string& directory);
 
+/// Those in the folder `config` of a store. On a full disk they use the store's reserve, because
+/// they have the settings that free space.
+metadata_files files_of_store(const std::string& root);
+
 /// The whole file; nothing where there is none. Error: io_error.
 caf::expected<std::optional<std::string>> read_whole_file(const std::string& path);
 
