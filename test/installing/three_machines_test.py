@@ -25,6 +25,7 @@ wait_for = functools.partial(waiting.wait_for, seconds=90, interval=0.25)
 
 ADDRESSES = {f"mq{number}": f"10.78.0.{number}" for number in range(1, 7)} | {"mq": "10.78.0.100"}
 HOSTS = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in ADDRESSES.items())
+HEALTH_CHECK = "GET /ready?exclude=controller&draining=ok\n"
 STAND_INS = {
     "ssh": 'm=${1#*@}; shift; exec nsenter --all --target "$(cat "$WORK/$m.pid")" env -i PATH=/usr/sbin:/usr/bin sh -c "cd /root; $*"',
     "scp": '[ "$1" != -r ] || shift; m=${2#*@}; exec cp -rL "$1" "$WORK/${m%:}/root/"',
@@ -373,6 +374,7 @@ def try_bad_settings(site: LoadedSite) -> None:
     with site.no_failed_send():
         for path, result in ("/var/lib/absent/log", "Nothing was changed"), ("/var/lib/cafmq", "It runs with its previous file again"):
             assert result in site.roll_out(fails=True, overrides=good | {"*/name-server": {"node": {"logFile": path}}})
+        assert "PrivateTmp" in site.roll_out(fails=True, overrides=good | {"mq1/broker-a": {"store": {"storePathRootDir": "/tmp/store"}}})
         site.roll_out(overrides=good)
     assert site.processes("mq2", "mq3") == others
 
@@ -441,12 +443,15 @@ def test_changes_under_load(package, options, request):
         prepare_system(site.folder / "system", first)
         site.isolate()
         site.launch()
+        balancer = site.folder / "cluster/operator/haproxy.cfg"
         if "upgrade" in chosen:
-            site.shell("sed -i 's,GET /ready$,&?exclude=controller,' cluster/operator/haproxy.cfg")  # as the changelog says
+            balancer.write_text(balancer.read_text().replace("GET /ready\n", HEALTH_CHECK))  # as the changelog says
+            assert HEALTH_CHECK in balancer.read_text()
             site.load_balancer()
             upgrade(site)
         with site.no_failed_send():
             site.roll_out()  # takes the edited folders over
+        assert HEALTH_CHECK in balancer.read_text()
         for name, stage in STAGES.items():
             if name in chosen:
                 print(f"stage: {name}", flush=True)

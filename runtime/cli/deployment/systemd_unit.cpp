@@ -41,6 +41,15 @@ int access_as_service(fs::path path, int mode) {
   ::_exit(0);
 }
 
+/// With PrivateTmp, the service has its own /tmp and /var/tmp, until it stops.
+bool is_deleted_at_stop(const fs::path& path, const std::string& service) {
+  std::error_code unreadable;
+  const auto real = fs::weakly_canonical(path, unreadable).string() + "/";
+  if (!real.starts_with("/tmp/") && !real.starts_with("/var/tmp/")) return false;
+  const char* query = R"(systemctl show --property=PrivateTmp "$0" | grep -qv =no)";
+  return exit_code_of(launch_process({.arguments = {"sh", "-c", query, service}})) == 0;
+}
+
 } // namespace
 
 bool systemctl(std::vector<std::string> words, std::chrono::seconds limit) {
@@ -74,17 +83,25 @@ std::string unusable_paths(const settings& node, const std::string& file) {
       lines << file << ": " << key << ": the user cafmq cannot "
             << (mode == W_OK ? "write " : "read ") << path << ": " << std::strerror(error) << "\n";
   };
+  const auto need_durable = [&](const char* key, const std::string& path) {
+    need(W_OK, key, path);
+    if (!path.empty()
+        && is_deleted_at_stop(fs::path{service_directory} / path,
+                              "cafmq@" + fs::path{file}.stem().string()))
+      lines << file << ": " << key << ": systemd deletes " << path
+            << " whenever the service stops (PrivateTmp); use a path outside /tmp and /var/tmp\n";
+  };
   need(W_OK, "node.logFile", node.node.log_file);
   need(R_OK, "node.tlsServerCertPath", node.node.tls_server_cert_path);
   need(R_OK, "node.tlsServerKeyPath", node.node.tls_server_key_path);
   need(R_OK, "node.tlsServerTrustCertPath", node.node.tls_server_trust_cert_path);
   need(R_OK, "console.usersFile", node.console.users_file);
-  need(W_OK, "namesrv.kvConfigPath", node.name_server.kv_config_path);
-  need(W_OK, "controller.controllerStorePath", node.controller.controller_store_path);
+  need_durable("namesrv.kvConfigPath", node.name_server.kv_config_path);
+  need_durable("controller.controllerStorePath", node.controller.controller_store_path);
   need(R_OK, "broker.plainAclFile", node.broker.plain_acl_file);
-  need(W_OK, "store.storePathRootDir", node.broker.store.store_path_root_dir);
+  need_durable("store.storePathRootDir", node.broker.store.store_path_root_dir);
   if (const auto& tier = node.broker.store.tiered_store_file_path; !tier.starts_with("s3://"))
-    need(W_OK, "store.tieredStoreFilePath", tier);
+    need_durable("store.tieredStoreFilePath", tier);
   else if (const auto url = parse_tier_url(tier))
     need(R_OK, "store.tieredStoreFilePath", url->options.credentials_file);
   return lines.str();
