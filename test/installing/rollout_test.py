@@ -80,6 +80,19 @@ def test_good_and_bad_settings_fail_no_send(site):
             assert len(site.processes().items() - before.items()) == 2
 
 
+@pytest.mark.parametrize("address", ["192.0.2.1", ""], ids=["behind_nat", "unresolved"])
+def test_an_installed_machine_is_recognized_without_its_address(site, address):
+    site.describe()
+    for host in THREE:
+        script = site.folder / "cluster" / host / "install"
+        script.write_text(script.read_text().replace(ADDRESSES[host], address))
+    if address:
+        assert "is not this machine" in site.install("mq1", code=1)
+        site.on("mq1", "cluster/mq1/install --force")
+    site.install("mq1")
+    assert "is not this machine" in site.on("mq1", "cluster/mq2/install", code=1)
+
+
 def test_a_needed_node_is_not_stopped(site):
     launch(site)
     site.power_off("mq3")
@@ -154,9 +167,9 @@ def test_a_replaced_machine_and_a_rebuild_from_a_backup(site):
     assert site.cafmq("consume orders --group check --from first --count 1") == "kept\n"
 
 
-@pytest.mark.parametrize(("remedy", "is_overfull"), [("topic delete runaway", False), ("topic update runaway --retention 1s", False),
-                                                     ("config set fileReservedTime=0", False), ("config set fileReservedTime=0", True)])
-def test_full_disks_have_a_way_out(site, remedy, is_overfull):
+@pytest.mark.parametrize(("remedy", "free_bytes"), [("topic delete runaway", None), ("topic update runaway --retention 1s", None),
+                                                    *(("config set fileReservedTime=0", free) for free in (None, 2 << 20, 0))])
+def test_full_disks_have_a_way_out(site, remedy, free_bytes):
     def full_replicas():
         return sum(one["state"] == "disk_full" for one in site.ask("doctor", code=None))
 
@@ -167,8 +180,10 @@ def test_full_disks_have_a_way_out(site, remedy, is_overfull):
     site.run("topic create runaway")
     flood = site.run("produce runaway --count 250 --size 400000 --rate 20 --set compressMsgBodyOverHowmuch=1000000", code=1)
     assert "disk full" in flood.stderr
+    is_overfull = free_bytes is not None
     for disk in site.folder.glob("mq?/lib/cafmq") if is_overfull else []:
-        (disk / "other").write_bytes(bytes(shutil.disk_usage(disk).free - (2 << 20)))
+        with (disk / "other").open("wb", buffering=0) as other:  # a short write is no error
+            other.write(bytes(shutil.disk_usage(disk).free - free_bytes))
     wait_for(lambda: full_replicas() == 3, "doctor names the state", interval=1)
     assert "the largest topics are runaway (" in site.cafmq("doctor", code=1)
     site.run(remedy, code=int(is_overfull))  # such a master cannot replicate the change, and says so
@@ -176,6 +191,7 @@ def test_full_disks_have_a_way_out(site, remedy, is_overfull):
     site.await_master(3)
     wait_for(lambda: site.run("produce orders", text="new", code=None).returncode == 0, "sends resume", interval=1)
     assert full_replicas() == 0
+    wait_for(lambda: len(list(site.folder.glob("mq?/lib/cafmq/broker-a/reserve"))) == 3, "each store has its reserve")
     if "runaway" in remedy:
         assert "kept" in site.cafmq("consume orders --group check --from first --count 2")
 

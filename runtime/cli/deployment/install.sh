@@ -11,6 +11,16 @@ fail() {
   exit 1
 }
 
+# Behind NAT, or if the address is unknown, only the installed certificate identifies a machine.
+is_this_machine() {
+  if grep -qsF "/nodes/$host.pem" /etc/cafmq/name-server.json; then return 0; fi
+  if [ -z "$address" ]; then
+    [ ! -e /etc/cafmq/cluster-id ]
+  else
+    echo " $(hostname -I) 127.0.0.1 " | grep -qF " $address "
+  fi
+}
+
 force=false
 for option; do
   case $option in
@@ -27,10 +37,8 @@ if systemctl is-active --quiet cafmq@standalone; then
   fail "cafmq@standalone uses the same ports; run: systemctl disable --now cafmq@standalone"
 fi
 if ! $force; then
-  case " $(hostname -I) 127.0.0.1 " in
-    *" $address "*) ;;
-    *) [ -z "$address" ] || fail "this folder is for $host ($address), which is not this machine. Behind NAT, add --force" ;;
-  esac
+  is_this_machine ||
+    fail "this folder is for $host${address:+ ($address)}, which is not this machine. Behind NAT, add --force to the first install"
   if [ -e /etc/cafmq/cluster-id ] && [ "$(cat /etc/cafmq/cluster-id)" != "$cluster" ]; then
     fail "this machine belongs to a cluster from another folder; --force replaces its keys and configuration"
   fi
