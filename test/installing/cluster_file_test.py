@@ -108,6 +108,24 @@ def test_a_present_machine_takes_over(folder):
     assert folder.node(A, "name-server")["controller"]["controllerPeers"] == [f"{one}:9878" for one in (A, B, C)]
 
 
+def test_a_mistyped_host_can_be_undone(folder):
+    before = folder.nodes()
+    folder.init(hosts=[A, B, D])
+    [advice] = [line for line in folder.init(hosts=[A, B, C]).splitlines() if line.startswith("  mv ")]
+    run(*advice.split())
+    assert "controller replace" not in folder.init()
+    assert folder.nodes() == before
+
+
+@pytest.mark.parametrize("name", ["haproxy.cfg", "prometheus/prometheus.yml", "prometheus/alerts.yml"])
+def test_edits_for_other_programs_are_saved(folder, name):
+    folder.init(balancer="192.0.2.9")
+    (folder.file.parent / name).write_text("edited")
+    assert f"{name}.previous" in folder.init()
+    assert ".previous" not in folder.init(hosts=[A, B, C, D])
+    assert (folder.file.parent / f"{name}.previous").read_text() == "edited"
+
+
 @pytest.mark.parametrize(("keys", "reason"), [
     ({"host": []}, "did you mean hosts"),
     ({"hosts": "a,b,c"}, "json:2: hosts: must be an array"),
@@ -119,6 +137,7 @@ def test_a_present_machine_takes_over(folder):
     ({"settings": hours("long")}, "json:12: store.fileReservedTime: must be an integer"),
     ({"settings": {"broker": {"listenPort": 1}}}, "is set by cafmq cluster init"),
     ({"brokers": ["broker-a", "b"], "settings": {"store": {"storePathRootDir": "/data"}}}, "the same for two brokers"),
+    ({"settings": {"broker": {"minInSyncReplicas": 4}}}, "json:12: broker.minInSyncReplicas: exceeds"),
     ({"overrides": {"broker-a": hours(1)}}, "HOST/NODE"),
     ({"overrides": {"*/broker-z": hours(1)}}, "selects no node"),
     ({"overrides": {"*/name-server": hours(1)}}, "has no effect"),

@@ -150,18 +150,61 @@ void write_machine(const init_options& options, const cluster_layout& layout,
   fs::permissions(folder / "install", fs::perms::owner_exec, fs::perm_options::add);
 }
 
-void write_for_operator(const init_options& options, const site_layouts& sites,
-                        const std::vector<machine_file>& nodes, security_folder& keys) {
+/// For a file of another program, whose edits the cluster file cannot hold. Returns a note.
+std::string write_saving_edits(const init_options& options, const fs::path& file,
+                               const std::string& text, security_folder& keys) {
+  const auto original = options.original_of("operator", file.filename());
+  const auto present = fs::exists(file) ? read_file(file) : text;
+  const bool may_be_edited =
+    present != text && (!fs::exists(original) || present != read_file(original));
+  const auto saved = file.string() + ".previous";
+  if (may_be_edited) keys.write(saved, present, secret);
+  keys.write(file, text, readable);
+  make_private_folder(original.parent_path());
+  keys.write(original, text, readable);
+  return may_be_edited
+           ? "note: " + file.string() + " was replaced. Your edits, if any, are in " + saved + ".\n"
+           : "";
+}
+
+/// Returns notes.
+std::string write_for_operator(const init_options& options, const site_layouts& sites,
+                               const std::vector<machine_file>& nodes, security_folder& keys) {
   const auto& [layout, second] = sites;
   const auto monitoring = options.own_folder() / "prometheus";
   fs::create_directories(monitoring);
-  keys.write(monitoring / "prometheus.yml", prometheus_text(layout, second), readable);
-  keys.write(monitoring / "alerts.yml", alerts_text(), readable);
+  auto notes = write_saving_edits(options, monitoring / "prometheus.yml",
+                                  prometheus_text(layout, second), keys);
+  notes += write_saving_edits(options, monitoring / "alerts.yml", alerts_text(), keys);
   keys.write(monitoring / "authority.pem", read_file(keys.path() + "/authority.pem"), readable);
   if (const auto file = options.own_folder() / "haproxy.cfg"; layout.balancer.empty())
     fs::remove(file);
   else
-    keys.write(file, haproxy_text(layout, accepts_proxy_header(nodes)), readable);
+    notes +=
+      write_saving_edits(options, file, haproxy_text(layout, accepts_proxy_header(nodes)), keys);
+  return notes;
+}
+
+/// A host that is listed again counts as an empty machine, and its controller gets a new id. So
+/// only the former layout undoes a mistaken removal. Returns notes.
+std::string save_former_layout(const fs::path& file, const cluster_layout& before,
+                               const cluster_layout& now, security_folder& keys) {
+  if (before.machines.empty() || now.machines.empty()) return {};
+  const auto copy_with = [&](const std::string& host) { return file.string() + ".with-" + host; };
+  std::string notes;
+  for (const auto& host : before.hosts())
+    if (now.machine(host) == nullptr) keys.write(copy_with(host), read_file(file), readable);
+  for (const auto& host : now.hosts())
+    if (before.machine(host) == nullptr && fs::exists(copy_with(host)))
+      notes.append("note: ")
+        .append(host)
+        .append(
+          " returns as an empty machine. If it was removed by mistake, and you have installed "
+          "nothing since, skip the steps below. Run this, and repeat the command:\n  mv ")
+        .append(copy_with(host))
+        .append(" ")
+        .append(file.string()) += '\n';
+  return notes;
 }
 
 bool has_changed(const security_folder& keys, const fs::path& path) {
@@ -284,6 +327,10 @@ exit_code init_cluster(const init_options& options) {
   make_private_folder(options.own_folder());
   keys.write(path, !text.empty() && to_text(file) == to_text(stored) ? text : to_text(file),
              secret);
+  if (!options.request.is_rebuild) {
+    notes += save_former_layout(options.layout_file(), before.first, layout, keys);
+    notes += save_former_layout(options.standby_file(), before.second, second, keys);
+  }
   if (!second.machines.empty()) keys.write(options.standby_file(), to_text(second), readable);
   keys.write(options.layout_file(), to_text(layout), readable);
   if (second.machines.empty()) fs::remove(options.standby_file());
@@ -302,7 +349,7 @@ exit_code init_cluster(const init_options& options) {
                one.values.has("broker") ? secret : readable);
     keys.write(options.original_of(one.id.host, one.id.node), one.text, secret);
   }
-  write_for_operator(options, sites, nodes, keys);
+  notes += write_for_operator(options, sites, nodes, keys);
   if (!options.json)
     print(notes + changed_settings_text(former, nodes)
           + changed_layout_text(file, before, sites, options.request)

@@ -141,6 +141,10 @@ std::vector<machine_file> generate_nodes(const cluster_file& file, const site_la
       read.faults.push_back(
         {"", store_path_key,
          "is the same for two brokers of a machine; set it in overrides, for */" + id.node, ""});
+    if (read.values.broker.min_in_sync_replicas > std::int32_t{cluster_layout::replicas})
+      read.faults.push_back(
+        {"", "broker.minInSyncReplicas",
+         "exceeds the three replicas of a broker name, so all sends would fail; use 2", ""});
     for (auto& fault : read.faults)
       fault.where = file.at(chosen[fault.path].line);
     result.push_back({id, text, usable(std::move(read))});
