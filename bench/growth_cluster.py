@@ -39,7 +39,8 @@ class Cluster:
         self.user = "shop", secrets.token_hex(16)
         self._sizes: dict[str, int] = collections.defaultdict(int)
         run_to_end([program, "cluster", "init", str(self._files), "--hosts", ",".join(HOSTS)], timeout_seconds=WAIT_SECONDS)
-        self._tls = ssl.create_default_context(cafile=self._files / "operator/security/authority.pem")
+        self.authority = str(self._files / "operator/security/authority.pem")
+        self._tls = ssl.create_default_context(cafile=self.authority)
         self.name_servers = {host: self._start_node(host, "name-server") for host in HOSTS}
         self.brokers = {host: self._start_node(host, wire.BROKER) for host in HOSTS}
         self.await_replicas()

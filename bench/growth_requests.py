@@ -84,22 +84,12 @@ class Connection:
         """The fields of the responses, in the order of their arrival. All must succeed."""
         rest, results = iter(requests), []
         while batch := list(itertools.islice(rest, in_flight)):
-            self.write(self.encode(batch))
-            results += self.responses(len(batch), f"request {batch[0].code}")
+            self._socket.sendall(b"".join(map(self._encode, batch)))
+            for header in [self._response() for _ in batch]:
+                if header["code"] != 0:
+                    raise BenchError(f"request {batch[0].code} was refused with {header['code']}: {header.get('remark')}")
+                results.append(header.get("extFields", {}))
         return results
-
-    def encode(self, requests: Iterable[Request]) -> bytes:
-        return b"".join(map(self._encode, requests))
-
-    def write(self, frames: bytes) -> None:
-        self._socket.sendall(frames)
-
-    def responses(self, count: int, what: str) -> list[Fields]:
-        headers = [self._response() for _ in range(count)]
-        for header in headers:
-            if header["code"] != 0:
-                raise BenchError(f"{what} was refused with {header['code']}: {header.get('remark')}")
-        return [header.get("extFields", {}) for header in headers]
 
     def max_offset(self, topic: str) -> int:
         return int(self.run([request(30, topic=topic, queueId=0, bname=BROKER)])[0]["offset"])
