@@ -42,6 +42,7 @@ public:
 
     auto begin() const { return clients_.begin(); }
     auto end() const { return clients_.end(); }
+    auto find(const client_id& client) const { return clients_.find(client); }
     std::size_t size() const { return clients_.size(); }
 
   private:

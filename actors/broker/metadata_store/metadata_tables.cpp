@@ -33,7 +33,8 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
       offsets_others_(std::move(offsets.others)), log_epoch_(offsets.log_epoch),
       popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)),
       log_id_(std::move(offsets.log_id)), settings_{std::move(offsets.shared_settings)} {
-  owners_ = take_saved_locks(offsets_others_, offsets_version_);
+  for (const auto& [group, owners] : take_saved_locks(offsets_others_, offsets_version_))
+    set_owners({group, owners});
   for (auto& [owner, queues] : offsets.offsets) {
     offsets_[owner.group][owner.topic] = std::move(queues);
     readers_.add(owner.group, owner.topic);
@@ -128,6 +129,8 @@ bool metadata_tables::set_owners(const save_owners& changed) {
   auto& known = owners_[changed.group];
   const auto is_changed = known != changed.owners;
   known = changed.owners;
+  for (const auto& one : known)
+    readers_.add(changed.group, one.queue.topic);
   if (known.empty()) owners_.erase(changed.group);
   return is_changed;
 }
@@ -150,14 +153,17 @@ bool metadata_tables::forget(const forget_offsets& what) {
     return found != offsets_.end() && found->second.erase(what.topic) > 0;
   }
   std::size_t dropped = 0;
-  for (const auto& group : readers_.groups_of(what.topic))
+  for (const auto& group : readers_.groups_of(what.topic)) {
     if (const auto found = offsets_.find(group); found != offsets_.end())
       dropped += found->second.erase(what.topic);
+    const auto owners = owners_.find(group);
+    if (owners == owners_.end()) continue;
+    dropped += std::erase_if(owners->second, [&](const auto& one) {
+      return one.queue.topic == what.topic && !one.is_locked;
+    });
+    if (owners->second.empty()) owners_.erase(owners);
+  }
   readers_.remove(what.topic);
-  for (auto& [group, owners] : owners_)
-    dropped += std::erase_if(
-      owners, [&](const auto& one) { return one.queue.topic == what.topic && !one.is_locked; });
-  std::erase_if(owners_, [](const auto& one) { return one.second.empty(); });
   return dropped > 0;
 }
 

@@ -220,7 +220,7 @@ void metadata_tables::take_unfiled(const metadata_tables& logged) {
   expiry_ = logged.expiry_;
   cuts_ = logged.cuts_;
   for (const auto& [group, owners] : logged.owners_)
-    owners_.try_emplace(group, owners);
+    if (!owners_.contains(group)) set_owners({group, owners});
 }
 
 void metadata_tables::take(metadata_tables other, parts taken) {

@@ -218,7 +218,10 @@ void show_members(session_pointer self, const command& request, const request_co
       return answer(self, to,
                     {response_code::consumer_not_online, "the group has no members here"});
     std::map<client_id, remoting::client_facts> clients;
-    for (const auto& [client, entry] : self->state.parts->clients->all()) {
+    for (const auto all = self->state.parts->clients->all(); const auto& member : found.members) {
+      const auto known = all.find(member.client);
+      if (known == all.end()) continue;
+      const auto& [client, entry] = *known;
       auto& facts = clients[client] = {entry.address, entry.version, {}, entry.language};
       if (const auto style = entry.styles.find(group); style != entry.styles.end())
         facts.style = {style->second.first, style->second.second};
