@@ -297,8 +297,10 @@ void use_proxies(story& of, dice random) {
   if (of.name_servers.size() == 1) of.name_servers.emplace_back("name-server-2");
   for (auto kills = random.between(1, 3); kills > 0; --kills) {
     story_time at = milliseconds{random.between(50, of.lasts.count() * 8 / 10)};
-    if (!of.steps.empty() && random.chance(50))
-      at = random.one_of(of.steps).at + milliseconds{random.between(0, 40)};
+    if (!of.steps.empty() && random.chance(50)) {
+      const milliseconds delay{random.between(0, 40)};
+      at = random.one_of(of.steps).at + delay;
+    }
     const auto proxy = random.one_of(of.name_servers);
     const auto back = at + milliseconds{random.between(1, 4'000)};
     if (at < of.lasts) of.steps.push_back({.at = at, .what = deed::kill, .who = {proxy}});

@@ -79,7 +79,8 @@ private:
         times.push_back(one.at);
     if (times.empty() || random_.chance(20))
       return milliseconds{random_.between(300, story_.lasts.count() * 7 / 10)};
-    return random_.one_of(times) + milliseconds{random_.between(0, random_.one_of({50, 3'000}))};
+    const milliseconds delay{random_.between(0, random_.one_of({50, 3'000}))};
+    return random_.one_of(times) + delay;
   }
 
   story_time move_as_planned(story_time at) {

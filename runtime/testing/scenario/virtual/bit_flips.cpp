@@ -45,7 +45,8 @@ std::vector<std::string> flip_anywhere(simulation::faulty_directory& disk,
     const auto chosen = targets.begin() + static_cast<std::ptrdiff_t>(random() % targets.size());
     // Else the bodies would get most of them.
     const auto near = std::min<std::size_t>(chosen->size, record_fixed_bytes_v1);
-    const auto at = chosen->begin + random() % (random() % 4 == 0 ? near : chosen->size);
+    const auto draw = random();
+    const auto at = chosen->begin + draw % (random() % 4 == 0 ? near : chosen->size);
     const auto bit = static_cast<int>(random() % 8);
     if (chosen->is_metadata) {
       auto& byte = metadata.files.at(chosen->path)[at];
