@@ -269,10 +269,11 @@ private:
 
   /// A hard link needs no disk space, and the rename leaves no moment without a program.
   void restore_program() const {
-    const auto staged = program_.string() + ".rollback";
+    const std::string installed = "/usr/bin/cafmq"; // a symbolic link in the portable packages
+    const auto staged = installed + ".rollback";
     fs::remove(staged);
     fs::create_hard_link(options_.previous_program, staged);
-    fs::rename(staged, program_);
+    fs::rename(staged, installed);
   }
 
   /// Returns a sentence on the result.
@@ -310,7 +311,6 @@ private:
   }
 
   const rollout_options& options_;
-  fs::path program_ = fs::read_symlink("/proc/self/exe");
   std::vector<rollout_node> nodes_;
   std::string host_;
   std::uint16_t port_ = 0; ///< of this machine's name server
