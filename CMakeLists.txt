@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 3.20)
 project(cafmq VERSION 1.4.0 LANGUAGES CXX)
 
 # As a part of another project (add_subdirectory, FetchContent) only the library is built, and the other project decides
@@ -47,7 +47,7 @@ if(standalone)
     set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
   endif()
   find_program(MOLD mold)
-  if(MOLD)
+  if(MOLD AND NOT CMAKE_CROSSCOMPILING)
     add_link_options(-fuse-ld=mold)
   endif()
 endif()
@@ -55,14 +55,7 @@ foreach(type RELEASE RELWITHDEBINFO MINSIZEREL) # assertions stay on: a broken i
   string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_${type} "${CMAKE_CXX_FLAGS_${type}}")
 endforeach()
 
-list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
-find_package(CAF 0.17.6 REQUIRED COMPONENTS core io)
-find_package(Codecs REQUIRED COMPONENTS isal lz4 zstd)
-find_package(nlohmann_json 3.11 REQUIRED)
-find_package(ZLIB REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(simdjson REQUIRED)
-find_package(yaml-cpp REQUIRED)
+include(cmake/dependencies.cmake)
 
 add_library(cafmq_warnings INTERFACE)
 if(CAFMQ_WERROR)
@@ -78,6 +71,10 @@ endif()
 target_compile_definitions(cafmq_warnings INTERFACE CAF_ENABLE_TYPE_ID_CHECKS)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(cafmq_warnings INTERFACE -fno-semantic-interposition) # as fast as without position independence
+endif()
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # A fused multiply-add rounds differently, so a seed could give another history than on x86-64, whose baseline has none.
+  target_compile_options(cafmq_warnings INTERFACE -ffp-contract=off)
 endif()
 if(CAFMQ_SANITIZE)
   # CAF binds null references in its spawn code, hence no null check.
@@ -136,15 +133,10 @@ if(CAFMQ_CLIENT_ONLY)
 endif()
 
 # What only nodes need.
-find_package(Codecs REQUIRED COMPONENTS nghttp2 protobuf-lite expat)
-find_package(Raft REQUIRED)
-find_package(spdlog REQUIRED)
-find_program(CAFMQ_PROTOC protoc REQUIRED)
 target_link_libraries(cafmq_actors PRIVATE Raft::raft Codecs::nghttp2 Codecs::protobuf-lite)
 include(cmake/grpc_schema.cmake)
 target_link_libraries(cafmq_runtime PRIVATE Codecs::expat spdlog::spdlog)
-find_path(CAFMQ_CURL_INCLUDE_DIR curl/curl.h REQUIRED) # the library is loaded on demand, for S3
-target_include_directories(cafmq_runtime SYSTEM PRIVATE ${CAFMQ_CURL_INCLUDE_DIR})
+target_include_directories(cafmq_runtime SYSTEM PRIVATE ${CAFMQ_CURL_INCLUDE_DIR}) # the library is loaded on demand, for S3
 
 # Clusters on virtual time, scenarios and the explorer. Nothing that serves messages depends on it.
 file(GLOB_RECURSE simulator_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/testing/*.cpp")
@@ -158,13 +150,6 @@ add_library(cafmq_scenario ALIAS cafmq_simulator)
 
 # The console: pages, figures and probes over HTTP. Its files become parts of the program.
 if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
-  find_package(PkgConfig REQUIRED)
-  pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
-  pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-  if(DEFINED ENV{CAFMQ_CHART_JS})
-    set(CAFMQ_CHART_JS "$ENV{CAFMQ_CHART_JS}" CACHE FILEPATH "The file chart.min.js of Chart.js 3")
-  endif()
-  find_file(CAFMQ_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED)
   file(GLOB web_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/console/*.cpp"
        "${PROJECT_SOURCE_DIR}/runtime/metrics/metrics_text.cpp")
   file(GLOB page_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/runtime/console/page/*")
@@ -189,6 +174,7 @@ if(CAFMQ_PROGRAM OR CAFMQ_TESTS)
   list(TRANSFORM embedded_files PREPEND "${PROJECT_SOURCE_DIR}/")
   set_source_files_properties(runtime/cli/deployment/deployment_files.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
     OBJECT_DEPENDS "${embedded_files}" COMPILE_DEFINITIONS "CAFMQ_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
+  target_include_directories(cafmq_cli SYSTEM PUBLIC ${CAFMQ_CLI11_INCLUDE_DIR})
   target_link_libraries(cafmq_cli PUBLIC cafmq_simulator cafmq_web PRIVATE cafmq_warnings nlohmann_json::nlohmann_json spdlog::spdlog)
 endif()
 

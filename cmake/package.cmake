@@ -49,8 +49,15 @@ if(TARGET cafmq_program)
           REGEX "/drill/(cluster|lib|[.]gitignore|.*[.]html)$" EXCLUDE) # a tried drill has keys and jars
   find_program(PYTHON3 python3)
   mark_as_advanced(PYTHON3)
-  if(PYTHON3) # manual pages, from what --help says
-    install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${PROJECT_SOURCE_DIR}/cmake/package/manual.py\" \"$<TARGET_FILE:cafmq_program>\"
+  set(runnable_program "$<TARGET_FILE:cafmq_program>")
+  if(CMAKE_CROSSCOMPILING_EMULATOR)
+    list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "' '" emulator)
+    set(runnable_program "${PROJECT_BINARY_DIR}/cafmq-emulated")
+    file(GENERATE OUTPUT "${runnable_program}" CONTENT "#!/bin/sh\nexec '${emulator}' '$<TARGET_FILE:cafmq_program>' \"$@\"\n"
+         FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
+  endif()
+  if(PYTHON3 AND (CMAKE_CROSSCOMPILING_EMULATOR OR NOT CMAKE_CROSSCOMPILING)) # manual pages, from what --help says
+    install(CODE "execute_process(COMMAND \"${PYTHON3}\" \"${PROJECT_SOURCE_DIR}/cmake/package/manual.py\" \"${runnable_program}\"
             \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_MANDIR}\" COMMAND_ERROR_IS_FATAL ANY)")
   endif()
 endif()

@@ -1,5 +1,3 @@
-find_path(DOCTEST_INCLUDE_DIR NAMES doctest/doctest.h REQUIRED)
-
 # What they test is optimized; they themselves need not be.
 add_compile_options(-O0 -g0)
 set(precompiled cafmq_test_precompiled)
@@ -122,7 +120,6 @@ list(JOIN planted_bugs " " bug_names)
 target_compile_definitions(cafmq_planted PRIVATE CAFMQ_BUG_NAMES="${bug_names}")
 target_link_libraries(cafmq_planted PRIVATE cafmq_cli cafmq_warnings)
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 cafmq_add_suite(tidy "" ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 set(pytest env CAFMQ=${PROJECT_BINARY_DIR}/cafmq ${CMAKE_CURRENT_SOURCE_DIR}/run)
 cafmq_add_suite(harness "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/harness)
