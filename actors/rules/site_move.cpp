@@ -217,6 +217,15 @@ move_rollback plan_rollback(const site_view& sites) {
   return result;
 }
 
+std::vector<broker_move::order> plan_return(const site_view& sites) {
+  std::vector<broker_move::order> result;
+  for (const auto& move : plan_move({sites.other, sites.own}, false)) {
+    if (move.is != state::done && move.orders.empty()) return {};
+    result.insert(result.end(), move.orders.begin(), move.orders.end());
+  }
+  return result;
+}
+
 std::int32_t fitting_replicas_min(const site_replica& master,
                                   const std::vector<site_replica>& site) {
   const auto running = std::ranges::count_if(

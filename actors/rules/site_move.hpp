@@ -67,6 +67,9 @@ struct move_rollback {
 };
 /// Both are empty if that could lose something, or cannot work.
 move_rollback plan_rollback(const site_view& sites);
+/// Without an open handover: the names that have moved return to those that have not, by a planned
+/// move. Empty unless the other site can then serve all of them.
+std::vector<broker_move::order> plan_return(const site_view& sites);
 
 /// The minInSyncReplicas for a promoted site: no more than it has replicas, and else no less than
 /// their files say. Pre: `master` is in `site`.

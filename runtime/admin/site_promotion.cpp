@@ -56,6 +56,16 @@ void set_loss(site_move_report& to, const move_loss& loss) {
                                             : std::max<std::int64_t>(1, loss.lag_ms);
 }
 
+void refuse_blocked(const std::vector<broker_move>& plan, bool is_forced) {
+  const auto blocked = std::ranges::find(plan, broker_move::state::blocked, &broker_move::is);
+  if (blocked != plan.end())
+    refuse(
+      errc::service_not_available,
+      "nothing was changed, because " + blocked->broker.value + " cannot move: " + blocked->awaited
+        + (is_forced ? ""
+                     : ". Repeat the command later; add --force only if the other site is lost"));
+}
+
 class promotion_run {
 public:
   promotion_run(const cluster_questions& cluster, std::string site)
@@ -108,6 +118,7 @@ public:
 
   /// Before anything changes, because the other site would stop in vain.
   void check(bool is_forced) {
+    if (!is_forced) await_new_reports();
     auto plan = plan_move(sites_, is_forced);
     // After a move, the new learners need a moment to find their master.
     for (const auto end = steady_clock::now() + learner_patience;
@@ -127,14 +138,7 @@ public:
                                             + site_
                                             + " have copied nothing. To begin an empty cluster "
                                               "there, remove broker.asyncLearner from their files");
-    const auto blocked = std::ranges::find(plan, broker_move::state::blocked, &broker_move::is);
-    if (blocked != plan.end() && (is_hopeless || (!is_forced && !is_under_way())))
-      refuse(errc::service_not_available,
-             "nothing was changed, because " + blocked->broker.value
-               + " cannot move: " + blocked->awaited
-               + (is_forced
-                    ? ""
-                    : ". Repeat the command later; add --force only if the other site is lost"));
+    if (is_hopeless || (!is_forced && !is_under_way())) refuse_blocked(plan, is_forced);
     if (!leader_for(*std::ranges::find_if(sites_.own, is_running)))
       refuse(errc::service_not_available, "nothing was changed, because the controllers of site "
                                             + site_ + " have no leader; start a majority of them");
@@ -155,6 +159,7 @@ public:
   }
 
   std::vector<site_move_report> move(bool is_forced) {
+    if (!is_forced && !is_under_way()) refuse_blocked(plan_move(sites_, false), false);
     for (const auto& one : plan_move(sites_, false))
       results_[one.broker].outcome.was_active = one.is == broker_move::state::done;
     if (is_forced) renew_choice();
@@ -174,6 +179,20 @@ public:
   }
 
 private:
+  /// A learner that has just failed counts as running until its last report is old enough.
+  void await_new_reports() {
+    const auto begin = steady_clock::now();
+    for (std::chrono::milliseconds passed{0};
+         std::ranges::any_of(sites_.own,
+                             [&](const site_replica& one) {
+                               return is_running(one) && one.silent_ms >= passed.count();
+                             });
+         look()) {
+      std::this_thread::sleep_for(poll_interval);
+      passed = std::chrono::duration_cast<std::chrono::milliseconds>(steady_clock::now() - begin);
+    }
+  }
+
   void try_name_server(const name_server_link& link, std::set<std::string>& names) {
     if (!link.capabilities.has(capability::site_reports)) return;
     const auto handle = caf::actor_cast<site_registry_handle>(link.handle);
@@ -282,14 +301,26 @@ private:
           + (responses[i] ? "upgrade it" : sentence(responses[i].error()));
   }
 
+  /// False: the broker names stay where they are.
+  bool begin_rollback() const {
+    if (const auto back = plan_rollback(sites_); !back.returns.empty()) {
+      // A learner that responds with a handover has become the master meanwhile.
+      const auto obeys = [](const auto& one) { return one && one->role.handover.epoch == 0; };
+      return std::ranges::all_of(send_orders(back.fences), obeys)
+             && std::ranges::all_of(send_orders(back.returns), obeys);
+    }
+    // A name that was here before may have been forced here.
+    if (std::ranges::any_of(results_,
+                            [](const auto& one) { return one.second.outcome.was_active; }))
+      return false;
+    // Once one has handed over, the others follow it.
+    return std::ranges::any_of(send_orders(plan_return(sites_)),
+                               [](const auto& one) { return static_cast<bool>(one); });
+  }
+
   /// Throws if the other site has its broker names back.
   void roll_back(const std::vector<broker_move>& plan) {
-    const auto back = plan_rollback(sites_);
-    // A learner that responds with a handover has become the master meanwhile.
-    const auto obeys = [](const auto& one) { return one && one->role.handover.epoch == 0; };
-    if (back.returns.empty() || !std::ranges::all_of(send_orders(back.fences), obeys)
-        || !std::ranges::all_of(send_orders(back.returns), obeys))
-      return;
+    if (!begin_rollback()) return;
     const auto other = sites_.other.front().site;
     const auto serves = [&] {
       return std::ranges::all_of(plan, [&](const broker_move& one) {

@@ -341,7 +341,12 @@ void decide(pointer self) {
     case site_step::kind::hand_over: return hand_over_site(self, step.role.generation, ignore);
     case site_step::kind::take_over: return take_over(self, step.role);
     case site_step::kind::record: record_choice(self, step.role, ignore); break;
-    case site_step::kind::stay: break;
+    case site_step::kind::stay:
+      // Its disk has refused the active role, as after a failed handover, so it tries again.
+      if (state.learner && own.role.is_active && state.learner->master().empty()
+          && now >= state.moving_until && !is_overruled(own, sites))
+        return adopt(self, own.role, ignore);
+      break;
   }
   if (state.learner) return follow_master(self, sites);
   if (!state.active) {

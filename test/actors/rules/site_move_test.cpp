@@ -81,6 +81,21 @@ TEST_CASE("site_move: a handover is taken back only while its master runs and no
   CHECK(plan_rollback(sites).returns.empty());
 }
 
+TEST_CASE("site_move: a name that has moved returns to one that the old site still serves") {
+  site_view sites{{master("west", 1, 1), learner("west", 2)},
+                  {learner("east", 1, 1), master("east", 2)}};
+  sites.own[1].broker = sites.other[1].broker = broker_name{"broker-b"};
+  sites.own[1].silent_ms = site_silence_ms;
+  const auto orders = plan_return(sites);
+  REQUIRE(orders.size() == 1);
+  CHECK(orders[0].address == "west:1");
+  CHECK(orders[0].what.generation == 2);
+  CHECK(!orders[0].what.is_active);
+  SUBCASE("no learner") { sites.other[0].silent_ms = site_silence_ms; }
+  SUBCASE("no master") { sites.other[1].is_master = false; }
+  CHECK(plan_return(sites).empty());
+}
+
 TEST_CASE("site_move: minInSyncReplicas fits the running replicas, and returns to the files'") {
   auto leader = master("west", 1, 1);
   leader.replicas_min = leader.configured_replicas_min = 2;
