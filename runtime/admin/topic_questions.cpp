@@ -174,8 +174,16 @@ cluster_changes changes_in(const topic_alteration& change, wall_time_ms time) {
 void unmark(const cluster_questions& cluster, const topic_name& topic, const cluster_name& in) {
   for (const auto& broker : cluster.masters({.cluster = in.value}))
     if (auto known = config_on(cluster, broker, topic);
-        known && known->attributes.erase(whole_cluster_attribute) > 0)
-      set_on(cluster, broker, *known);
+        known && known->attributes.erase(whole_cluster_attribute) > 0) {
+      try {
+        set_on(cluster, broker, *known);
+      } catch (const refused& end) {
+        refuse(end.why.code,
+               "topic " + topic.value
+                 + " must first stop being cluster-wide on all brokers, which failed: "
+                 + end.why.sentence);
+      }
+    }
 }
 
 /// Changes all but the reading of queues that go, if their messages are to be kept.

@@ -139,8 +139,11 @@ std::vector<unreachable_broker> absent_with_topic(admin& cluster, const std::str
   const auto topics = value_or_fail(cluster.topic_summaries(topic, true));
   const auto running = value_or_fail(cluster.brokers());
   std::erase_if(absent, [&](const unreachable_broker& one) {
-    // No name server knows the topics of a broker name that has stopped.
-    if (!one.missing_ms && std::ranges::count(running, one.broker, &broker_info::name) == 0)
+    // If the last replica has stopped cleanly, the name servers know none of its topics, not even
+    // the one with the broker's name. Its master can be missing all the same.
+    if (std::ranges::count(running, one.broker, &broker_info::name) == 0
+        && (!one.missing_ms
+            || value_or_fail(cluster.topic_summaries(one.broker.value, true)).empty()))
       return false;
     const auto is_among = [&](const auto& parts) {
       return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;

@@ -57,6 +57,9 @@ exit_code promote(const broker_options& options) {
           ? who + " is already the master of " + options.broker + "\n"
           : who + " is the master of " + options.broker + " now; sends were paused for at most "
               + std::to_string(done.pause.count()) + " ms\n");
+  if (options.force)
+    print("It may lack acknowledged messages. Other replicas set those aside when they follow it; "
+          "cafmq doctor then names their stores.\n");
   return exit_code::ok;
 }
 

@@ -40,7 +40,11 @@ exit_code list_truncated(const truncated_options& options, store_directory& stor
 }
 
 std::string reconciliation_text(const reconciliation& done) {
-  auto text = grouped(done.sent) + " messages were resent\n";
+  auto text = grouped(done.sent) + " messages were resent"
+              + (done.sent > 0 ? "; the master stores only those that it lacked\n"
+                 : !done.refused.empty()
+                   ? "\n"
+                   : "; a replica sets messages aside only once it follows the new master\n");
   if (done.recalled > 0) text += grouped(done.recalled) + " timers were recalled\n";
   for (const auto& one : done.restored)
     text.append("restored: ").append(printable_line(one)).append("\n");
