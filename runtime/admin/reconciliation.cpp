@@ -7,8 +7,10 @@
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/same_write.hpp"
+#include "actors/rules/site_move.hpp"
 #include "config/cluster_changes.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/digest.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/properties.hpp"
@@ -16,7 +18,10 @@
 #include "messages/gateway_requests.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/names.hpp"
+#include "messages/remoting/native_request.hpp"
+#include "messages/user_exchange.hpp"
 #include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/health_questions.hpp"
 #include "runtime/admin/operation_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/admin/transaction_questions.hpp"
@@ -55,6 +60,57 @@ broker_info target_of(const cluster_questions& cluster, const store_directory& s
     refuse(errc::invalid_parameter, "no running master is that of " + store.description()
                                       + "; start it, or name another one with --broker");
   return masters.front();
+}
+
+std::string users_in(const broker_info& broker, const caf::expected<access_answer>& response) {
+  if (!response) refuse(broker, response.error());
+  if (response->code != 0)
+    refuse(broker, make_error(errc::service_not_available, response->remark));
+  return response->body;
+}
+
+/// Gives the users of a learner to each broker of its cluster, so that a revocation holds at once.
+/// False: its master's users are unchanged.
+bool merge_users_of(const cluster_questions& cluster, const site_replica& learner) {
+  const auto master = cluster.masters({.broker = learner.broker.value}).front();
+  const auto exchange = [&](const std::string& digest, const std::string& table) {
+    return users_exchange(master.cluster.value, digest, table);
+  };
+  const auto before = cluster.try_broker<access_answer>(master, exchange({}, {}));
+  // The cluster has no users, or this is no operator. The learner's report says that it needs one.
+  if (!before && is_refusal(code_of(before.error()))) return false;
+  const auto known = sha256_hex(users_in(master, before));
+  const broker_info source{master.cluster, learner.broker, learner.member, learner.address};
+  const auto response =
+    cluster.ask_broker<learner_response>(source, learner_request{{}, unmerged_users_type, known});
+  const auto users =
+    users_in(source, remoting::decode_native<access_answer>(response.body, SIZE_MAX));
+  if (users.empty()) return false;
+  auto brokers = cluster.brokers();
+  std::erase_if(brokers, [&](const broker_info& one) { return one.cluster != master.cluster; });
+  const auto after = cluster.ask_all<access_answer>(brokers, exchange(known, users));
+  bool is_changed = false;
+  for (std::size_t i = 0; i < brokers.size(); ++i)
+    is_changed |= !users_in(brokers[i], after[i]).empty();
+  return is_changed;
+}
+
+/// Users are not in the log. They come from the running learners, because a folder may belong to
+/// another cluster. A learner reports its changes as a problem until its master has them.
+void restore_users(const cluster_questions& cluster, reconciliation& report) {
+  std::vector<site_listing> listings;
+  for (auto& one : administration::name_servers(cluster))
+    listings.push_back(std::move(one.site));
+  std::set<std::string> restored;
+  for (const auto& one : merged(listings)) {
+    if (one.site.empty() || !is_running(one) || split_problems(one).store.empty()) continue;
+    try {
+      if (merge_users_of(cluster, one)) restored.insert("the changes of users in site " + one.site);
+    } catch (const refused& end) {
+      report.skipped.push_back("any changes of users at " + one.address + ": " + end.why.sentence);
+    }
+  }
+  report.restored.insert(report.restored.end(), restored.begin(), restored.end());
 }
 
 class replay {
@@ -362,10 +418,13 @@ result<reconciliation> reconcile(const client& through, store_directory& store,
   return result_of([&] {
     const auto changes = read_truncated_changes(store);
     if (!changes) refuse(changes.error());
-    if (changes->paths.empty()) return reconciliation{};
     const cluster_questions cluster{through.core()};
-    const auto master = reconciling::target_of(cluster, store, broker);
-    auto report = reconciling::replay{cluster, master, *changes, on_sent}.run(store);
+    reconciliation report;
+    if (!changes->paths.empty()) {
+      const auto master = reconciling::target_of(cluster, store, broker);
+      report = reconciling::replay{cluster, master, *changes, on_sent}.run(store);
+    }
+    reconciling::restore_users(cluster, report);
     if (report.refused.empty())
       for (const auto& path : changes->paths)
         if (const auto removed = store.remove(path); !removed) refuse(removed.error());

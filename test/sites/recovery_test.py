@@ -3,6 +3,7 @@
 import json
 import shutil
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness.cluster import SMALL_STORE, Cluster
@@ -14,7 +15,7 @@ from harness.waiting import wait_for
 class SmallSites(Cluster):
     """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
 
-    def boot(self, replicas=1, awaits=False, **store):
+    def boot(self, replicas=1, awaits=False, broker=None, **store):
         ports = {site: free_port() for site in ("east", "west")}
         self.servers = {site: f"{LOOPBACK}:{port}" for site, port in ports.items()}
         self.address = ";".join(self.servers.values())
@@ -29,7 +30,7 @@ class SmallSites(Cluster):
                                "listenPort": free_port(), "bindAddress": LOOPBACK, "brokerIP1": LOOPBACK, "autoCreateTopicEnable": False,
                                "namesrvAddr": self.servers[site], "controllerAddr": f"{LOOPBACK}:{controller}", "siteName": site,
                                "asyncLearner": site == "west", "awaitOtherSite": awaits,
-                               "otherSiteNamesrvAddr": self.servers[other(site)]}})
+                               "otherSiteNamesrvAddr": self.servers[other(site)]} | (broker or {})})
         self.await_master(replicas)
         self.await_copy("west")
         self.cafmq("topic create orders --queues 2")
@@ -55,11 +56,17 @@ class SmallSites(Cluster):
         wait_for(lambda: self.run(f"site promote {site} --force --dry-run", code=None).returncode == 0, f"{site} runs", interval=0.3)
         return self.ask(f"site promote {site} --force")[0]
 
-    def add_broker_b(self, site):
+    def add_broker_b(self, site, **keys):
         settings = json.loads(self.nodes[f"{site}-1"].file.read_text())
         settings["store"]["storePathRootDir"] = f"{site}-b"
-        settings["broker"] |= {"brokerName": "broker-b", "listenPort": free_port()}
+        settings["broker"] |= {"brokerName": "broker-b", "listenPort": free_port()} | keys
         self.start(f"{site}-b", settings)
+
+    def boot_two_names(self):
+        self.boot()
+        for site in ("east", "west"):
+            self.add_broker_b(site)
+        wait_for(lambda: "broker-b would move" in self.cafmq("site promote west --dry-run", code=None), "it is copied", interval=0.3)
 
     def wipe(self, site):
         self.each(site, "kill")
@@ -141,6 +148,40 @@ def test_resend_repeats_rollbacks_and_spares_the_transaction_at_a_reused_offset(
     assert (done["sent"], done["restored"]) == (0, [f"the rollback of message {copied}"])
     assert done["notRepeated"] == [f"the rollback of message {disputed}, which was committed since"]
     assert [one["msgId"] for one in sites.ask("transaction list")] == [later]
+
+
+def test_resend_restores_changes_of_users_although_no_message_is_lost(sites):
+    def is_reported():
+        return "changes of users" in sites.cafmq("doctor", code=None)
+    sites.boot(broker={"aclEnable": True, "initAuthenticationUser": "admin:secret"})
+    sites.add_user("revoked")
+    wait_for(lambda: "create user revoked" in sites.nodes["west-1"].log(), "west has the user")
+    assert not is_reported()
+    sites.each("west", "stop")
+    sites.cafmq("user delete revoked")
+    sites.add_user("eastern")
+    sites.move_without_the_end()
+    sites.each("east", "start")
+    wait_for(is_reported, "doctor reports the users", interval=0.5)
+    sites.add_user("western")
+    assert sites.ask("store truncated east-1 --resend")[0]["restored"] == ["the changes of users in site east"]
+    assert [line.split()[0] for line in sites.cafmq("user list").splitlines()[1:]] == ["admin", "eastern", "western"]
+    wait_for(lambda: not is_reported(), "the report ends", interval=0.5)
+
+
+def test_topic_change_names_a_broker_whose_slave_stopped_after_its_master_failed(sites):
+    sites.boot(replicas=3)
+    number = sites.await_master(3)
+    master, second, last = (sites.nodes[f"east-{(number + step) % 3 + 1}"] for step in (-1, 0, 1))
+    sites.add_broker_b("east", minInSyncReplicas=1)
+    wait_for(lambda: "broker-b" in sites.cafmq("topic list orders"), "broker-b has the topic", interval=0.3)
+    master.pause()
+    second.kill()  # the last one cannot be elected alone
+    master.kill()
+    wait_for(lambda: sites.nodes["east-0"].log().count("its process exited") >= 2, "both are missing")
+    last.stop()
+    for line in ("topic update orders --queues 3", "topic delete orders"):
+        assert "its topic orders is unchanged" in sites.run(line, code=1).stderr
 
 
 def test_lost_reset_is_reported_although_no_message_is_lost(sites):
@@ -246,6 +287,15 @@ def test_planned_move_finds_a_broker_name_that_the_standby_does_not_know(sites):
     sites.cafmq("site promote west -n", sites.servers["west"])
 
 
+def test_planned_move_notices_a_learner_that_has_just_frozen(sites):
+    sites.boot_two_names()
+    sites.nodes["west-b"].pause()
+    refusal = sites.run("site promote west", code=1).stderr
+    sites.nodes["west-b"].resume()
+    assert "nothing was changed, because broker-b" in refusal
+    assert "site-role-changed" not in sites.nodes["east-1"].log()
+
+
 def test_forced_move_reports_a_broker_name_without_a_learner(sites):
     sites.boot()
     sites.add_broker_b("east")
@@ -312,6 +362,27 @@ def test_stuck_handover_is_taken_back(sites):
     assert "Site east serves again" in sites.run("site promote west", code=1).stderr
     sites.await_copy("west")
     sites.cafmq("produce orders", text="later")
+    assert sites.stored("orders") == ["copied", "later"]
+
+
+def test_moved_broker_name_returns_if_another_cannot_hand_over(sites):
+    sites.boot_two_names()
+    identity = sites.nodes["east-b"].store / "config"
+    away = identity.rename(identity.with_name("away"))
+    identity.touch()  # the master cannot save its handover
+    with ThreadPoolExecutor() as pool:
+        move = pool.submit(sites.run, "site promote west", code=1)
+        wait_for(lambda: "site west is active" in sites.nodes["west-1"].log(), "broker-a has moved")
+        sites.nodes["west-b"].kill()
+        time.sleep(4)  # until then, its last report counts as that of a running learner
+        identity.unlink()
+        away.rename(identity)
+        assert "Site east serves again" in move.result().stderr
+    sites.cafmq("produce orders", text="later")
+    assert sites.stored("orders") == ["copied", "later"]
+    sites.nodes["west-b"].start()
+    wait_for(lambda: sites.run("site promote west --dry-run", code=None).returncode == 0, "the learner is back", interval=0.5)
+    assert [one["wasActive"] for one in sites.ask("site promote west")] == [False, False]
     assert sites.stored("orders") == ["copied", "later"]
 
 

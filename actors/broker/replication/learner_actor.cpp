@@ -79,7 +79,10 @@ void learner_role::fetch_users(const std::function<void(bool)>& then) {
     make_request(self, access, caf::infinite, users_exchange(cluster, {}, theirs.body))
       .then(
         [=, digest = sha256_hex(theirs.body)](const access_answer& own) {
-          if (own.code == 0) to->users_digest = digest;
+          if (own.code == 0) {
+            to->users_digest = digest;
+            to->has_unmerged_users = sha256_hex(own.body) != digest;
+          }
           finish(refusal(own));
         },
         finish);

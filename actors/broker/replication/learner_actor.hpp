@@ -29,6 +29,8 @@ public:
   bool follows(const std::string& master) const;
   /// Whether its log has been compared with a master's, so that all the rest is set aside.
   bool has_followed() const { return known_->has_followed; }
+  /// Whether its users have changes that the master lacks.
+  bool has_unmerged_users() const { return known_->has_unmerged_users; }
   /// Fills in the lag and the problem.
   void describe(site_replica& to) const;
   const std::string& master() const { return known_->master; }
@@ -41,6 +43,7 @@ private:
     broker_handle users_source; ///< null: not connected
     std::string users_digest;
     std::string users_problem;
+    bool has_unmerged_users = false;
     bool has_followed = false;
     bool is_fetching_users = false;
     caf::actor_clock::time_point next_users{};

@@ -226,7 +226,8 @@ bool take_as(const learner_request& request, promise_type& promise, Then then) {
 
 caf::result<learner_response> take(pointer self, const learner_request& request) {
   const auto& state = self->state;
-  if (!is_open(state))
+  const bool wants_unmerged = request.type == unmerged_users_type;
+  if (!wants_unmerged && !is_open(state))
     return make_error(errc::is_slave,
                       "this replica of " + state.config.broker_name + " is not its master");
   auto promise = self->make_response_promise<learner_response>();
@@ -248,7 +249,7 @@ caf::result<learner_response> take(pointer self, const learner_request& request)
   const auto read = [&](const get_records& one) {
     pass_on(self, state.parts.cold_reader, one, promise);
   };
-  if (request.type == learner_users_type)
+  if (wants_unmerged || request.type == learner_users_type)
     send_users(self, request.body, promise);
   else if (!take_as<copy_log>(request, promise, fetch)
            && !take_as<describe_log>(request, promise, describe)

@@ -152,6 +152,9 @@ void report(pointer self) {
                                                                             : 0;
   counters.learners.post(std::make_shared<const std::vector<site_replica>>(std::move(learners)));
   if (state.learner) add_store_problems(counters.log.last().store, news.own);
+  if (state.learner && state.config.has_other_site() && state.learner->has_unmerged_users())
+    add_store_problem(news.own, "it has changes of users that the active site lacks; as an "
+                                "operator, merge them with cafmq store truncated STORE --resend");
   if (!state.role.is_active)
     for (const auto& broker : state.directory->uncopied_names())
       news.others.push_back(name_placeholder(broker));

@@ -63,7 +63,8 @@ void commit_log_state::answer(waiting_send& send, copy_verdict verdict) {
   if (verdict == copy_verdict::unknown) {
     send.promise.deliver(
       make_error(errc::outcome_unknown,
-                 "this broker may no longer be the master; the message may or may not be stored"));
+                 "this broker may no longer be the master; the message or change may or may not "
+                 "be stored"));
     return;
   }
   if (verdict == copy_verdict::no_copy) send.receipt.status = send_status::slave_not_available;
