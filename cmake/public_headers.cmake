@@ -52,6 +52,35 @@ set(moved_headers
 # Programs may rely on what a released header included. So its copy still includes what CafMQ itself no longer needs there:
 # "header=included header".
 set(released_includes
+  messages/access.hpp=messages/admin/users.hpp
+  messages/admin.hpp=messages/admin/broker_status.hpp
+  messages/admin.hpp=messages/admin/group_changes.hpp
+  messages/admin.hpp=messages/admin/group_description.hpp
+  messages/admin.hpp=messages/admin/group_list.hpp
+  messages/admin.hpp=messages/admin/group_queue.hpp
+  messages/admin.hpp=messages/admin/group_summary.hpp
+  messages/admin.hpp=messages/admin/message_queries.hpp
+  messages/admin.hpp=messages/admin/recall.hpp
+  messages/admin.hpp=messages/admin/topic_changes.hpp
+  messages/admin.hpp=messages/admin/topic_configs.hpp
+  messages/admin.hpp=messages/admin/topic_stats.hpp
+  messages/controlling.hpp=messages/admin/controller_status.hpp
+  messages/controlling.hpp=messages/admin/promotion.hpp
+  messages/figures.hpp=messages/admin/settings.hpp
+  messages/figures.hpp=messages/admin/traffic.hpp
+  messages/group_flow.hpp=messages/admin/lane_report.hpp
+  messages/groups.hpp=messages/admin/group_configuration.hpp
+  messages/groups.hpp=messages/admin/offset_reset.hpp
+  messages/lag.hpp=messages/admin/lag_report.hpp
+  messages/name_server.hpp=messages/admin/cluster_info.hpp
+  messages/name_server.hpp=messages/admin/route_changes.hpp
+  messages/name_server.hpp=messages/admin/topic_overview.hpp
+  messages/operations.hpp=messages/admin/controller_set.hpp
+  messages/operations.hpp=messages/admin/definitions.hpp
+  messages/operations.hpp=messages/admin/drain_status.hpp
+  messages/operations.hpp=messages/admin/setting_changes.hpp
+  messages/operations.hpp=messages/admin/topic_recall.hpp
+  messages/transactions.hpp=messages/admin/open_transactions.hpp
   messages/client.hpp=messages/handles.hpp
   messages/codec/metadata_json.hpp=messages/sites.hpp
   runtime/client/actor_client.hpp=messages/type_ids.hpp)

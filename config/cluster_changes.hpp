@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "messages/admin/setting_changes.hpp"
 #include "messages/operations.hpp"
 #include "messages/topic.hpp"
 

@@ -9,6 +9,7 @@
 #include "config/config_fault.hpp"
 #include "config/field_table.hpp"
 #include "config/settings.hpp"
+#include "messages/admin/setting_changes.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq {

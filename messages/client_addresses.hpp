@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/name_server.hpp"
 
 // Native routes name a replica by its node address. Behind NAT or a port mapping, clients dial

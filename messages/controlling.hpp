@@ -74,31 +74,6 @@ struct change_in_sync {
 };
 CAFMQ_INSPECT(change_in_sync, broker, epoch, revision, in_sync, copy_ids)
 
-/// A tool: this member is to be the master. Answer: `reign`, the new one. Errors: is_slave,
-/// broker_not_exist, invalid_parameter (it is not in sync), request_timeout.
-struct promote_member {
-  broker_name broker;
-  std::int64_t member = 0;
-};
-CAFMQ_INSPECT(promote_member, broker, member)
-
-/// As `promote_member`, from a tool that is about to restart the master. The successor is not an
-/// operator's choice, so the controllers may move the master again to spread the masters.
-struct switch_master {
-  broker_name broker;
-  std::int64_t successor = 0;
-};
-CAFMQ_INSPECT(switch_master, broker, successor)
-
-/// A tool: this replica is to be the master although it may lack messages, and the others set aside
-/// what it lacks. To the leading controller; without controllers, to the master that waits for its
-/// slaves. Response: `reign`. Errors: is_slave, broker_not_exist, invalid_parameter.
-struct force_master {
-  broker_name broker;
-  std::int64_t member = 0;
-};
-CAFMQ_INSPECT(force_master, broker, member)
-
 /// The leading controller to a master: hand over to this member.
 struct hand_over {
   std::int64_t epoch = 0;
@@ -128,19 +103,6 @@ struct controller_packet {
   byte_block payload;
 };
 CAFMQ_INSPECT(controller_packet, from, payload)
-
-/// Answer: `controller_status`.
-struct get_controller_status {};
-CAFMQ_INSPECT_EMPTY(get_controller_status)
-
-struct controller_status {
-  std::int64_t id = 0;
-  std::int64_t leader = 0; ///< 0: none is known
-  std::int64_t term = 0;
-  std::vector<cafmq::reign> reigns;  ///< sorted by broker name
-  std::vector<std::string> problems; ///< what needs an operator, one sentence each
-};
-CAFMQ_INSPECT(controller_status, id, leader, term, reigns, problems)
 
 /// To the connector: who answers at this address, host:port? Answer: `controller_link`.
 struct connect_controller {

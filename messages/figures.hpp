@@ -44,10 +44,6 @@ struct machine_status {
 };
 CAFMQ_INSPECT(machine_status, clock, open_files, open_files_max, memory_bytes, certificate_ends)
 
-/// Answer: `broker_traffic`.
-struct get_traffic {};
-CAFMQ_INSPECT_EMPTY(get_traffic)
-
 /// The size classes of stored messages, in bytes (RocketMQ: BrokerMetricsManager.java).
 inline constexpr std::array<std::int64_t, 6> message_size_limits = {1 << 10, 4 << 10, 512 << 10,
                                                                     1 << 20, 2 << 20, 4 << 20};
@@ -65,21 +61,5 @@ struct topic_traffic {
   size_counts sizes{};
 };
 CAFMQ_INSPECT(topic_traffic, topic, group, messages, bytes)
-
-struct broker_traffic {
-  std::vector<topic_traffic> topics;
-  std::map<topic_name, std::int64_t> rolled_back{}; ///< transactions; it stays in the process
-};
-CAFMQ_INSPECT(broker_traffic, topics)
-
-/// Answer: `broker_settings`.
-struct get_settings {};
-CAFMQ_INSPECT_EMPTY(get_settings)
-
-/// Each key of a broker and its store as `broker.listenPort=10911`, without secrets.
-struct broker_settings {
-  std::vector<std::string> lines;
-};
-CAFMQ_INSPECT(broker_settings, lines)
 
 } // namespace cafmq

@@ -27,35 +27,6 @@ enum class lane_state : std::uint8_t {
   handing_over, ///< its unfinished messages are being moved to its parent
 };
 
-/// Response: `lane_report`.
-struct describe_lanes {
-  group_name group; ///< a parent or one of its lanes; empty: all
-};
-CAFMQ_INSPECT(describe_lanes, group)
-
-struct lane_status {
-  group_name parent;
-  group_name group;
-  lane_state state = lane_state::parent;
-  std::string filter{};
-  std::int32_t percent = 0;
-  std::int64_t absence_ms = 0;
-  std::int32_t members = 0;
-  std::int64_t lag = 0;
-  message_counts delivered{};
-  message_counts failed{};
-  std::int64_t handed_over = 0; ///< by this process
-  std::string problem{};
-};
-CAFMQ_INSPECT(lane_status, parent, group, state, filter, percent, absence_ms, members, lag,
-              delivered, failed, handed_over, problem)
-
-struct lane_report {
-  std::vector<lane_status> groups; ///< each parent is followed by its lanes
-  std::int64_t rate_limit = 0;     ///< of the group that was named; 0: none
-};
-CAFMQ_INSPECT(lane_report, groups, rate_limit)
-
 /// A broker to another one, with which it shares the group's rate limit. Response: `group_demand`.
 struct get_group_demand {
   group_name group;

@@ -138,17 +138,6 @@ inline constexpr const char* lite_model_attribute = "lite.sub.model";
 inline constexpr const char* lite_model_shared = "Shared";
 inline constexpr const char* lite_model_exclusive = "Exclusive";
 
-/// As `update_group`, with settings that it cannot carry. Release 1.0 does not know it, so tools
-/// send it only if an operator names one of these.
-struct configure_group {
-  group_name group;
-  std::int32_t retry_times_max = -1; ///< below 0: stays; likewise the next two
-  std::int32_t consume_enable = -1;
-  std::int32_t consume_orderly = -1;
-  std::map<std::string, std::string> attributes{}; ///< an empty value removes one
-};
-CAFMQ_INSPECT(configure_group, group, retry_times_max, consume_enable, consume_orderly, attributes)
-
 /// A consumer joins its group on a broker; repeated, it is its heartbeat. The sender is monitored:
 /// its death frees its queues at once; silence frees them after channelExpiredTimeout (120 s).
 /// Clustering members are told their queues by `queue_assignment`. Strategy NONE (assign/seek
@@ -256,16 +245,6 @@ CAFMQ_INSPECT(commit_offsets, group, client, positions)
 
 struct offsets_committed {};
 CAFMQ_INSPECT_EMPTY(offsets_committed)
-
-/// An operator moves the group. Members that have these queues give them back first, so that no
-/// commit of theirs undoes it, and go on where it says. Answer: `offsets_committed`, when the group
-/// is there. Errors: group_not_exist, topic_not_exist; no_permission, while a member has chosen
-/// such a queue by itself.
-struct reset_offsets {
-  group_name group;
-  std::vector<queue_position> positions;
-};
-CAFMQ_INSPECT(reset_offsets, group, positions)
 
 /// Answer: `committed_offsets`, one a queue in the same order, no_offset where none is stored.
 struct fetch_offsets {

@@ -52,43 +52,4 @@ CAFMQ_INSPECT(lag_details, accuracy, topics, is_paused)
 /// Of consumer groups.
 using lag_details_table = std::map<group_name, lag_details>;
 
-inline const lag_details& details_of(const lag_details_table& all, const group_summary& group) {
-  static const lag_details none{};
-  const auto found = group.consumers ? all.find(group.group) : all.end();
-  return found == all.end() ? none : found->second;
-}
-
-/// Response: `encoded_lag_report`. Error: group_not_exist.
-struct get_lag {
-  group_name group;   ///< empty: the summaries of all groups, also of producers
-  bool fresh = false; ///< as in `get_group_summary`
-};
-CAFMQ_INSPECT(get_lag, group, fresh)
-
-struct reported_group {
-  group_description group;
-  lag_details details{};
-  std::vector<std::int64_t> excluded{}; ///< carries `group_queue::excluded` over the wire
-};
-CAFMQ_INSPECT(reported_group, group, details, excluded)
-
-struct lag_report {
-  std::vector<reported_group> groups;
-};
-CAFMQ_INSPECT(lag_report, groups)
-
-/// A `lag_report` after `encode_native`, so that the broker's main loop only copies bytes.
-struct encoded_lag_report {
-  std::string bytes;
-};
-CAFMQ_INSPECT(encoded_lag_report, bytes)
-
-/// Deletes a group's offsets and unacknowledged pops in one topic. Response: `offsets_committed`.
-/// Errors: group_not_exist; no_permission while a member subscribes to the topic.
-struct remove_group_topic {
-  group_name group;
-  topic_name topic;
-};
-CAFMQ_INSPECT(remove_group_topic, group, topic)
-
 } // namespace cafmq

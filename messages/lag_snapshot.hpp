@@ -10,6 +10,8 @@
 
 namespace cafmq {
 
+struct reported_group;
+
 /// To a broker in the same process. Response: `lag_snapshot`.
 struct get_lag_snapshot {
   bool fresh = false; ///< as in `get_group_summary`

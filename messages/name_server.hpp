@@ -35,15 +35,6 @@ struct broker_registered {
 };
 CAFMQ_INSPECT(broker_registered, master_address, cluster_topics)
 
-/// A broker that stops cleanly leaves the routes before its clients notice a broken connection.
-struct unregister_broker {
-  cluster_name cluster;
-  broker_name broker;
-  std::int64_t broker_id = 0;
-  std::string address;
-};
-CAFMQ_INSPECT(unregister_broker, cluster, broker, broker_id, address)
-
 /// A client asks where a topic is served. Answer: `topic_route`. Error: errc::topic_not_exist.
 struct get_topic_route {
   topic_name topic;
@@ -57,19 +48,6 @@ struct subscribe_routes {
   std::vector<topic_name> topics;
 };
 CAFMQ_INSPECT(subscribe_routes, topics)
-
-/// An operator keeps producers away from a broker, or lets them come again: its topics cannot be
-/// written, by what this name server says, until it is registered anew. Answer: `writers_admitted`.
-struct admit_writers {
-  broker_name broker;
-  bool may_write = true;
-};
-CAFMQ_INSPECT(admit_writers, broker, may_write)
-
-struct writers_admitted {
-  std::int32_t topics = 0; ///< that the broker has
-};
-CAFMQ_INSPECT(writers_admitted, topics)
 
 /// News for a route subscriber. An empty route says that no live broker serves the topic any more.
 struct topic_route_changed {
@@ -89,37 +67,5 @@ struct missing_broker {
   bool operator==(const missing_broker&) const = default;
 };
 CAFMQ_INSPECT(missing_broker, cluster, broker, broker_id, address, missing_ms)
-
-/// Asked by tools. Answer: `topic_overview`.
-struct describe_topics {
-  std::string pattern{}; ///< `*` stands for any text, `?` for one character; empty: all topics
-};
-CAFMQ_INSPECT(describe_topics, pattern)
-
-struct topic_summary {
-  topic_name topic;
-  std::vector<queue_route> queues{};  ///< on live brokers, sorted
-  std::vector<queue_route> missing{}; ///< on missing ones, as they were
-};
-CAFMQ_INSPECT(topic_summary, topic, queues, missing)
-
-struct topic_overview {
-  std::vector<topic_summary> topics; ///< sorted
-};
-CAFMQ_INSPECT(topic_overview, topics)
-
-/// Asked by tools. Answer: `cluster_info`.
-struct get_cluster_info {};
-CAFMQ_INSPECT_EMPTY(get_cluster_info)
-
-/// All live brokers and the others, sorted by cluster and broker name.
-struct cluster_info {
-  std::vector<broker_route> brokers;
-  std::vector<missing_broker> missing{};
-  /// Slaves that have said goodbye. Nobody misses them, but they may have messages that their
-  /// master has lost.
-  std::vector<missing_broker> stopped_slaves{};
-};
-CAFMQ_INSPECT(cluster_info, brokers, missing, stopped_slaves)
 
 } // namespace cafmq

@@ -100,29 +100,4 @@ struct transactions_checked {
 };
 CAFMQ_INSPECT(transactions_checked, is_asked)
 
-/// Answer: `open_transactions`, the oldest first.
-struct list_transactions {
-  std::int32_t count_max = 1'000;
-};
-CAFMQ_INSPECT(list_transactions, count_max)
-
-struct open_transaction {
-  std::string unique_key;
-  group_name producer_group;
-  local_queue queue; ///< where the message goes
-  queue_offset half;
-  log_position position; ///< of the half message
-  wall_time_ms since = 0;
-  std::int32_t checks = 0;     ///< how often a producer was asked
-  wall_time_ms next_check = 0; ///< when the next one is
-};
-CAFMQ_INSPECT(open_transaction, unique_key, producer_group, queue, half, position, since, checks,
-              next_check)
-
-struct open_transactions {
-  std::int64_t count = 0; ///< also those beyond `count_max`
-  std::vector<open_transaction> transactions;
-};
-CAFMQ_INSPECT(open_transactions, count, transactions)
-
 } // namespace cafmq

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/access.hpp"
+#include "messages/admin/users.hpp"
 
 namespace cafmq {
 

@@ -15,6 +15,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/controller_status.hpp"
 
 namespace cafmq {
 

@@ -6,6 +6,7 @@
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/figures.hpp"
 
 // The leader spreads the masters. Reports name neither a replica's machine nor a drain, so it reads

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/controller_config.hpp"
+#include "messages/admin/controller_set.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq {

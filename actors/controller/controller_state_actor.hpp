@@ -14,6 +14,7 @@
 #include "actors/controller/raft/raft_node.hpp"
 #include "actors/controller/reign_course.hpp"
 #include "actors/controller/report_tally.hpp"
+#include "messages/admin/promotion.hpp"
 #include "messages/handles/replication.hpp"
 
 // The inside of a controller. controller_actor.cpp elects masters, and controller_set_actor.cpp

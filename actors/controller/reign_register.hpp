@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/admin/controller_set.hpp"
 #include "messages/controlling.hpp"
 #include "messages/operations.hpp"
 #include "messages/replica_state.hpp"

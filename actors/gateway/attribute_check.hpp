@@ -3,6 +3,7 @@
 #include <caf/error.hpp>
 
 #include "messages/admin.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/topic.hpp"
 
 namespace cafmq::gateway {

@@ -6,6 +6,8 @@
 
 #include "actors/gateway/relay_link_actor.hpp"
 #include "actors/support/countdown.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/errors.hpp"
 #include "messages/name_server_start.hpp"

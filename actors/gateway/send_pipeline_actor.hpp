@@ -14,6 +14,7 @@
 #include "actors/gateway/gathered_sends.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/send_deadline.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/send_user.hpp"

@@ -6,6 +6,7 @@
 #include "actors/gateway/receipt_handle.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/property_limit.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/key_copies.hpp"

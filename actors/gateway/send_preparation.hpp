@@ -14,6 +14,10 @@
 #include "messages/consuming.hpp"
 #include "messages/producing.hpp"
 
+namespace cafmq {
+struct recall_message;
+} // namespace cafmq
+
 namespace cafmq::gateway {
 
 /// What a client is told of its messages beside their place.

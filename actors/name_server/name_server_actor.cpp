@@ -17,6 +17,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 

@@ -10,6 +10,8 @@
 #include "actors/name_server/broker_key.hpp"
 #include "actors/name_server/missing_brokers.hpp"
 #include "config/name_server_config.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_overview.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/name_server_local.hpp"

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "config/version.hpp"
+#include "messages/admin/users.hpp"
 
 namespace cafmq {
 

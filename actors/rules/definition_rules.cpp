@@ -1,5 +1,7 @@
 #include "actors/rules/definition_rules.hpp"
 
+#include "messages/admin/settings.hpp"
+
 namespace cafmq {
 
 std::optional<std::string> setting_in(const broker_settings& settings, const std::string& key) {

@@ -11,6 +11,8 @@
 
 namespace cafmq {
 
+struct broker_settings;
+
 /// The value of `section.key`; nullopt if the broker does not show it.
 std::optional<std::string> setting_in(const broker_settings& settings, const std::string& key);
 

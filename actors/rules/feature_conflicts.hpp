@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "messages/admin.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/topic.hpp"
 
 // Features that are accepted together, as earlier releases or Apache do, but then do not work

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_configuration.hpp"
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/group_flow.hpp"

@@ -9,6 +9,9 @@
 
 namespace cafmq {
 
+struct configure_group;
+struct update_group;
+
 /// The settings after `change`. Error: invalid_parameter, for one that the broker could not obey.
 caf::expected<group_settings> changed_settings(const group_settings& before,
                                                const update_group& change);

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "config/planted_bug.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/filter/filter_token.hpp"

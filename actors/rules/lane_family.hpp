@@ -13,6 +13,8 @@
 
 namespace cafmq {
 
+struct group_description;
+
 /// A group with its lanes, as a broker has stored them (decision 0033). Operators change `lanes`.
 /// The master then brings `history` up to date, and nothing is delivered in between.
 struct lane_family {

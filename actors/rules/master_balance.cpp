@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/rules/definition_rules.hpp"
+#include "messages/admin/settings.hpp"
 
 namespace cafmq {
 

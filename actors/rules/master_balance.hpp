@@ -14,6 +14,8 @@
 
 namespace cafmq {
 
+struct broker_settings;
+
 struct replica_placement {
   std::string machine{};   ///< empty: unknown, because it is not running
   bool is_healthy = false; ///< it runs, is in sync and has no fault

@@ -8,6 +8,7 @@
 
 #include "actors/rules/selection_index.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/group_description.hpp"
 
 namespace cafmq {
 

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "actors/rules/read_policy.hpp"
+#include "messages/admin/group_summary.hpp"
 
 // Which stored messages are for a group, whenever it may get them: for traces.
 

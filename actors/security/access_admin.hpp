@@ -3,6 +3,7 @@
 #include <string>
 
 #include "messages/access.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/remoting/command.hpp"
 
 namespace cafmq::gateway {

@@ -16,6 +16,7 @@
 #include "actors/security/user_store.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::gateway {

@@ -4,6 +4,7 @@
 
 #include "actors/security/principal.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/consuming.hpp"
 #include "messages/popping.hpp"

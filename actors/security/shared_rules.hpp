@@ -7,6 +7,7 @@
 #include <string>
 
 #include "messages/access.hpp"
+#include "messages/admin/users.hpp"
 
 // A proxy authenticates its clients with the users of the broker that serves the request. It may
 // use them for the time of a lease, and the broker confirms a change only when the leases on the

@@ -8,6 +8,8 @@
 #include "actors/security/keeper_requests.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/controller_status.hpp"
 #include "messages/remoting/codes.hpp"
 
 namespace cafmq::gateway {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/users.hpp"
 #include "messages/client.hpp"
 
 namespace cafmq::gateway {

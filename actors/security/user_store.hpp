@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/security/user_table.hpp"
+#include "messages/admin/users.hpp"
 
 namespace cafmq::gateway {
 

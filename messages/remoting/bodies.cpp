@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "messages/admin/group_description.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/errors.hpp"

@@ -7,10 +7,19 @@
 #include <vector>
 
 #include "messages/admin.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/groups.hpp"
 #include "messages/name_server.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/topic.hpp"
+
+namespace cafmq {
+struct cluster_info;
+struct group_description;
+struct member_summary;
+} // namespace cafmq
 
 namespace cafmq::remoting {
 

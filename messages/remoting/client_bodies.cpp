@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/remoting/json_values.hpp"
 
 namespace cafmq::remoting {

@@ -9,6 +9,10 @@
 #include "messages/groups.hpp"
 #include "messages/name_server.hpp"
 
+namespace cafmq {
+struct cluster_info;
+} // namespace cafmq
+
 namespace cafmq::remoting {
 
 // What our own clients write and read in JSON, when they speak RocketMQ's protocol.

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/admin/controller_set.hpp"
+#include "messages/admin/controller_status.hpp"
 #include "messages/operations.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/replica_state.hpp"

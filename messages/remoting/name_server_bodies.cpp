@@ -6,6 +6,7 @@
 #include <sstream>
 #include <tuple>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/compression.hpp"
 #include "messages/codec/crc32.hpp"

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "messages/admin.hpp"
+#include "messages/admin/broker_status.hpp"
 
 namespace cafmq::remoting {
 

@@ -8,6 +8,8 @@
 
 #include "actors/rules/site_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/cluster_questions.hpp"

@@ -8,6 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/controller_set.hpp"
+#include "messages/admin/drain_status.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/recall.hpp"
+#include "messages/admin/settings.hpp"
+#include "messages/admin/topic_overview.hpp"
+#include "messages/admin/traffic.hpp"
+#include "messages/admin/users.hpp"
 #include "runtime/admin/admin_types.hpp"
 #include "runtime/client/client.hpp"
 #include "runtime/client/result.hpp"

@@ -9,6 +9,13 @@
 
 #include "messages/access.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/group_queue.hpp"
+#include "messages/admin/group_summary.hpp"
+#include "messages/admin/lane_report.hpp"
+#include "messages/admin/open_transactions.hpp"
+#include "messages/admin/setting_changes.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/controlling.hpp"
 #include "messages/group_flow.hpp"

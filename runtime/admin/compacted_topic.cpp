@@ -1,5 +1,6 @@
 #include "runtime/admin/compacted_topic.hpp"
 
+#include "messages/admin/topic_configs.hpp"
 #include "messages/compaction.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/message_questions.hpp"

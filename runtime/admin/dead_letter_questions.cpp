@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/admin/group_questions.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include "messages/admin/group_list.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "runtime/admin/group_questions.hpp"

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "messages/admin/lag_report.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
 namespace cafmq::administration {

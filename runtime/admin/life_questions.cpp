@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "actors/rules/read_selection.hpp"
+#include "messages/admin/group_list.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

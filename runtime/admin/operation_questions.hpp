@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/group_configuration.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 

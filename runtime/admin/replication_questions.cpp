@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "messages/admin/promotion.hpp"
 #include "runtime/admin/operation_questions.hpp"
 
 namespace cafmq::administration {

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "actors/rules/offset_reset.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/offset_reset.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"
 

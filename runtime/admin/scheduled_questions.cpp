@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "messages/admin/topic_recall.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/rules/definition_rules.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/topic_retention.hpp"
 
 namespace cafmq {

@@ -9,6 +9,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "config/cluster_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 #include "messages/duration_text.hpp"

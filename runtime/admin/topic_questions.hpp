@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/topic_changes.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
 namespace cafmq::administration {

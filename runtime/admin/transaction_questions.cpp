@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"

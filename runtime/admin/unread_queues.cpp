@@ -5,6 +5,8 @@
 #include <set>
 
 #include "actors/rules/definition_rules.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/tier_settings.hpp"

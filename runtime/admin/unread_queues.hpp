@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
 namespace cafmq::administration {

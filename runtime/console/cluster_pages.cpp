@@ -8,6 +8,7 @@
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "config/version.hpp"
+#include "messages/admin/lag_report.hpp"
 #include "messages/codec/shallow_json.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/reports/group_report.hpp"

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "messages/admin/lag_report.hpp"
+
 namespace cafmq::web {
 
 namespace {

@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "messages/admin/group_summary.hpp"
 #include "messages/lag.hpp"
 
 namespace cafmq::web {

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "messages/admin/traffic.hpp"
 #include "messages/figures.hpp"
 
 namespace cafmq::web {

@@ -3,6 +3,7 @@
 #include <caf/scoped_actor.hpp>
 #include <utility>
 
+#include "messages/admin/lag_report.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag_snapshot.hpp"
 #include "runtime/system/actor_system.hpp"

@@ -12,6 +12,7 @@
 #include "actors/rules/site_rules.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "config/version.hpp"
+#include "messages/admin/lag_report.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 

@@ -6,6 +6,13 @@
 #include <vector>
 
 #include "messages/admin.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/group_summary.hpp"
+#include "messages/admin/lane_report.hpp"
+#include "messages/admin/settings.hpp"
+#include "messages/admin/traffic.hpp"
 #include "messages/controlling.hpp"
 #include "messages/figures.hpp"
 #include "messages/group_flow.hpp"

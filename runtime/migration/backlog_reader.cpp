@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "messages/admin.hpp"
+#include "messages/admin/broker_status.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/compaction.hpp"

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/remoting/json_values.hpp"

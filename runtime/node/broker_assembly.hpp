@@ -22,6 +22,8 @@
 #include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/client.hpp"
 #include "messages/handles/replication.hpp"
 

@@ -8,6 +8,7 @@
 
 #include "actors/controller/controller_actor.hpp"
 #include "actors/gateway/remoting/controller_session_actor.hpp"
+#include "messages/admin/controller_status.hpp"
 #include "runtime/net/publish.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/system/actor_system.hpp"

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "actors/broker/store/store_directory.hpp"
+#include "messages/admin/topic_recall.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/groups.hpp"
 #include "messages/operations.hpp"

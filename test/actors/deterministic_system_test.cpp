@@ -3,6 +3,8 @@
 
 #include "actors/broker/shared/load.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/topic_overview.hpp"
 #include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"
 

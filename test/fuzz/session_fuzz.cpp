@@ -10,6 +10,7 @@
 #include <string>
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/remoting/codes.hpp"
 #include "messages/remoting/command.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/broker/store/message_store.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/properties.hpp"

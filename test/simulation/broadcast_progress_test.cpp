@@ -1,5 +1,7 @@
 // A drain waits for each member of a broadcasting group.
 #include "actors/broker/shared/broadcast_members.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_description.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::broadcast_progress_test {

@@ -1,6 +1,9 @@
 #include "actors/broker/cluster_sync/sync_plan.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "config/cluster_changes.hpp"
+#include "messages/admin/group_configuration.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/codec/group_json.hpp"
 #include "simulation/live_stage.hpp"
 

@@ -1,3 +1,4 @@
+#include "messages/admin/message_queries.hpp"
 #include "messages/compaction.hpp"
 #include "messages/gateway_requests.hpp"
 #include "simulation/live_stage.hpp"

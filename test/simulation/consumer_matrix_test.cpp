@@ -5,6 +5,10 @@
 #include <set>
 
 #include "actors/client/consumer/consumer_actor.hpp"
+#include "messages/admin/drain_status.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/lane_report.hpp"
+#include "messages/admin/offset_reset.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/operations.hpp"
 #include "runtime/testing/scenario/virtual/held_messages.hpp"

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <doctest/doctest.h>
 
+#include "messages/admin/offset_reset.hpp"
 #include "support/consuming_stage.hpp"
 
 namespace consuming_test {

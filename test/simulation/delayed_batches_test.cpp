@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "actors/client/remoting/remote_line.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "support/producing_stage.hpp"

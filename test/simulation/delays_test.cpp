@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/recall.hpp"
 #include "support/consuming_stage.hpp"
 
 using namespace std::chrono_literals;

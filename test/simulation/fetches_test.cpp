@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 

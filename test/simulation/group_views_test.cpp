@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 #include <memory>
 
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_list.hpp"
 #include "support/virtual_cluster.hpp"
 
 using namespace std::chrono_literals;

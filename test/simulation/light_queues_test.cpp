@@ -1,4 +1,5 @@
 #include "actors/rules/light_rules.hpp"
+#include "messages/admin/group_changes.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::light_simulation_test {

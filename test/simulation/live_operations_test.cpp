@@ -2,6 +2,10 @@
 
 #include "actors/broker/drain/drain_actor.hpp"
 #include "actors/rules/drain_rules.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/recall.hpp"
+#include "messages/admin/route_changes.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::live_operations_test {

@@ -5,6 +5,11 @@
 #include <map>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/drain_status.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <random>
 
+#include "messages/admin/broker_status.hpp"
 #include "messages/codec/record.hpp"
 #include "support/consuming_stage.hpp"
 

@@ -4,6 +4,9 @@
 #include <caf/actor_cast.hpp>
 #include <doctest/doctest.h>
 
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/promotion.hpp"
+#include "messages/admin/setting_changes.hpp"
 #include "messages/controlling.hpp"
 #include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

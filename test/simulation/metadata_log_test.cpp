@@ -5,6 +5,16 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/store_view.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/promotion.hpp"
+#include "messages/admin/recall.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/settings.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/broker_status.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

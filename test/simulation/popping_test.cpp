@@ -1,5 +1,8 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

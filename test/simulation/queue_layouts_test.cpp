@@ -3,6 +3,10 @@
 #include <random>
 
 #include "actors/rules/queue_layout.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/drain_status.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/message_type.hpp"
 #include "messages/operations.hpp"

@@ -1,6 +1,13 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/store_view.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/controller_set.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"

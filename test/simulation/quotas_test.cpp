@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/setting_changes.hpp"
 #include "messages/operations.hpp"
 #include "messages/send_user.hpp"
 #include "support/producing_stage.hpp"

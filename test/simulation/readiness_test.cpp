@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/reachability.hpp"
 #include "messages/remoting/command.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

@@ -3,6 +3,7 @@
 #include <optional>
 #include <span>
 
+#include "messages/admin/promotion.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/tunnel.hpp"

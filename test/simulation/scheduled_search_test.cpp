@@ -1,3 +1,5 @@
+#include "messages/admin/recall.hpp"
+#include "messages/admin/topic_recall.hpp"
 #include "messages/scheduled.hpp"
 #include "simulation/live_stage.hpp"
 

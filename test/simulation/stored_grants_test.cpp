@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/controller_status.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

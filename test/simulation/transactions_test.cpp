@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "support/consuming_stage.hpp"

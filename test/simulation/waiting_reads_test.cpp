@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_configuration.hpp"
 #include "messages/group_flow.hpp"
 #include "support/producing_stage.hpp"
 

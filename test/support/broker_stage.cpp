@@ -9,6 +9,9 @@
 #include "actors/broker/reading/group_reader_actor.hpp"
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "support/refusals.hpp"
 
 namespace cafmq::test {

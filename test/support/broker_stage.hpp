@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 

@@ -7,6 +7,7 @@
 
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 

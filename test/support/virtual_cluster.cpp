@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/batch_messages.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

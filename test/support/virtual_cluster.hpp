@@ -11,6 +11,7 @@
 
 #include "actors/client/consumer/consumer_actor.hpp"
 #include "config/broker_config.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/client_consuming.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "support/deterministic_system.hpp"

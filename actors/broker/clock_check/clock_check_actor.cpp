@@ -10,6 +10,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/broker_status.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/message_carrier.hpp"
 

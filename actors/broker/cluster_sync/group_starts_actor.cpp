@@ -7,6 +7,10 @@
 #include "actors/rules/definition_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq::cluster_sync {

@@ -6,6 +6,10 @@
 #include <variant>
 
 #include "messages/admin.hpp"
+#include "messages/admin/definitions.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq {

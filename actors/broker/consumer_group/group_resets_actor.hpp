@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "messages/admin/offset_reset.hpp"
 
 namespace cafmq::consumers {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/support/countdown.hpp"
+#include "messages/admin/cluster_info.hpp"
 #include "messages/errors.hpp"
 #include "messages/group_flow.hpp"
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
 #include "messages/client.hpp"
 #include "messages/message_list.hpp"
 

@@ -16,6 +16,7 @@
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/client.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/handles/replication.hpp"

@@ -1,6 +1,11 @@
 #pragma once
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/admin/topic_stats.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/store_findings.hpp"
 
 namespace cafmq::front_door {

@@ -7,6 +7,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/topic_stats.hpp"
 
 namespace cafmq::front_door {
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/definitions.hpp"
 
 namespace cafmq::front_door {
 

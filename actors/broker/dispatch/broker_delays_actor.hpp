@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/scheduled.hpp"
 
 namespace cafmq::front_door {

@@ -3,6 +3,8 @@
 #include <functional>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/promotion.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/metadata_log.hpp"
 
 namespace cafmq::front_door {

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/group_configuration.hpp"
 
 namespace cafmq::front_door {
 

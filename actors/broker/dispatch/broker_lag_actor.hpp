@@ -3,6 +3,7 @@
 #include <set>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/group_list.hpp"
 
 // Passes the observers of groups to the lag monitor, and tells it what has changed. The monitor
 // starts with the first observer, and ends with the groups.

@@ -18,6 +18,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/broker_addresses.hpp"
+#include "messages/admin/route_changes.hpp"
 #include "messages/client_addresses.hpp"
 
 namespace cafmq::front_door {

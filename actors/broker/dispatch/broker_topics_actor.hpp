@@ -4,6 +4,7 @@
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "actors/broker/dispatch/topic_journal.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/codec/metadata_json.hpp"
 
 namespace cafmq::front_door {

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "messages/admin/open_transactions.hpp"
 
 namespace cafmq::front_door {
 

@@ -7,6 +7,7 @@
 
 #include "config/store_config.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/producing.hpp"

@@ -5,6 +5,7 @@
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/names.hpp"
 

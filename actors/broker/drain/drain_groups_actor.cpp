@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "actors/broker/drain/drain_state_actor.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/lag_report.hpp"
 #include "messages/lag_snapshot.hpp"
 
 namespace cafmq::draining {

@@ -3,6 +3,8 @@
 
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/support/countdown.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 

@@ -5,6 +5,8 @@
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/compaction.hpp"
 #include "messages/names.hpp"

@@ -2,6 +2,7 @@
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/rules/same_write.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 

@@ -8,6 +8,7 @@
 #include "actors/broker/lag/lag_monitor_state_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/group_list.hpp"
 #include "messages/errors.hpp"
 #include "messages/remoting/native_request.hpp"
 

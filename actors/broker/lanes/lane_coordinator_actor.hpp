@@ -8,6 +8,8 @@
 #include "actors/broker/context/broker_context_actor.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 #include "actors/broker/shared/published_lanes.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/offset_reset.hpp"
 
 namespace cafmq {
 

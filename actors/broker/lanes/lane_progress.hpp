@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/rules/lane_family.hpp"
+#include "messages/admin/group_description.hpp"
 
 // How a master keeps the history of a group's lanes.
 

@@ -3,6 +3,9 @@
 #include "actors/broker/layouts/layout_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/retired_brokers.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 

@@ -12,6 +12,7 @@
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/admin/group_summary.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/message_carrier.hpp"
 

@@ -3,6 +3,8 @@
 #include <memory>
 
 #include "config/settings.hpp"
+#include "messages/admin/drain_status.hpp"
+#include "messages/admin/setting_changes.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/handles/broker.hpp"

@@ -8,6 +8,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/field_table.hpp"
+#include "messages/admin/setting_changes.hpp"
 
 namespace cafmq::controlled_keeper {
 

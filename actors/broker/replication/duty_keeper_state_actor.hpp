@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
+#include "messages/admin/promotion.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::duty_keeping {

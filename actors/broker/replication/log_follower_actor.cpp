@@ -17,6 +17,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::copying {

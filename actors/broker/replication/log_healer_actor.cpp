@@ -13,6 +13,7 @@
 #include "actors/broker/protocol/damage_restoring.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/broker_status.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::copying {

@@ -9,6 +9,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/admin/cluster_info.hpp"
 
 // A master without controllers that starts: it takes what its slaves have and it lacks.
 

@@ -7,6 +7,7 @@
 
 #include "actors/rules/lane_family.hpp"
 #include "actors/support/rate_meter.hpp"
+#include "messages/admin/lane_report.hpp"
 #include "messages/group_flow.hpp"
 
 namespace cafmq {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "messages/admin/traffic.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq {

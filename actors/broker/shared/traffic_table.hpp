@@ -17,6 +17,8 @@
 
 namespace cafmq {
 
+struct broker_traffic;
+
 /// Messages by their size.
 struct size_tally {
   size_counts counts{};

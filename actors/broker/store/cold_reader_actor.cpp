@@ -22,6 +22,7 @@
 #include "actors/support/fair_queue.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "actors/support/thread_name.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/message_carrier.hpp"
 

@@ -3,6 +3,7 @@
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/received_message.hpp"
 

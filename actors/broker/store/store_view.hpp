@@ -19,6 +19,9 @@
 
 namespace cafmq {
 
+struct found_messages;
+struct query_messages;
+
 class property_filter;
 class tier_access;
 class tier_state;

@@ -3,6 +3,7 @@
 
 #include "actors/client/producer/producer_state_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/admin/topic_recall.hpp"
 #include "messages/operations.hpp"
 
 // Sends that come as messages from other actors, and their recall.

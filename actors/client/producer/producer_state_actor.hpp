@@ -19,6 +19,7 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/send_request_actor.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/message_carrier.hpp"
 
 // The inside of a producer. producer_sends_actor.cpp has the sends of other actors;

@@ -14,6 +14,10 @@
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/access.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_overview.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/handles/name_server.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 

@@ -15,6 +15,8 @@
 #include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_overview.hpp"
 #include "messages/client_addresses.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"

@@ -19,6 +19,9 @@
 #include "actors/rules/client_software.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/topic_overview.hpp"
+#include "messages/admin/users.hpp"
 
 namespace cafmq {
 

@@ -8,6 +8,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/topic_configs.hpp"
 
 namespace cafmq::gateway::grpc {
 

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/name_server.hpp"
 
 namespace cafmq::gateway {

@@ -13,6 +13,7 @@
 #include "actors/rules/change_text.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/promotion.hpp"
 #include "messages/remoting/controller_bodies.hpp"
 #include "messages/remoting/request_fields.hpp"
 

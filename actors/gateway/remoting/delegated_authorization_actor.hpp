@@ -7,6 +7,7 @@
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "messages/access.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/remoting/command.hpp"
 

@@ -16,6 +16,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/name_server_readiness.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/proxy_fields.hpp"

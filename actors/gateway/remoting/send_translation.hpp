@@ -5,6 +5,7 @@
 
 #include "actors/gateway/send_preparation.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/producing.hpp"
 #include "messages/remoting/command.hpp"
 

@@ -9,6 +9,7 @@
 #include "actors/gateway/remoting/pull_translation.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"

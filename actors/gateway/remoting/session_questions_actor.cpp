@@ -8,6 +8,7 @@
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/lenient_json.hpp"
 #include "messages/codec/message_id.hpp"

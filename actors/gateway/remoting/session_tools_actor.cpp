@@ -8,6 +8,8 @@
 #include "config/broker_addresses.hpp"
 #include "config/rocketmq/java_properties.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/setting_changes.hpp"
 #include "messages/operations.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/request_fields.hpp"

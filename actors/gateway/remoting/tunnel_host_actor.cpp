@@ -16,6 +16,9 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/remoting/tunnel_host.hpp"
 
 namespace cafmq::gateway {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "messages/admin/drain_status.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq {

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "messages/admin/lag_report.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/format/printable.hpp"

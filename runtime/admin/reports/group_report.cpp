@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/admin/lag_report.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/lane_views.hpp"
 #include "runtime/format/printable.hpp"

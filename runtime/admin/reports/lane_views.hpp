@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/lane_report.hpp"
 #include "messages/group_flow.hpp"
 
 namespace cafmq {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 
+#include "messages/admin/group_list.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/format/message_text.hpp"

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "messages/admin/lag_report.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"

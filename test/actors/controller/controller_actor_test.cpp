@@ -2,6 +2,8 @@
 #include <map>
 #include <string>
 
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/promotion.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace controller_actor_test {

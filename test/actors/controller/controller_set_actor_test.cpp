@@ -3,6 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/controller_set.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/operations.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 

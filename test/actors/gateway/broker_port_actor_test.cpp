@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/remoting/signature.hpp"

@@ -1,6 +1,10 @@
 #include <doctest/doctest.h>
 
 #include "actors/name_server/name_server_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/admin/topic_overview.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;

@@ -1,6 +1,9 @@
 #include <doctest/doctest.h>
 
 #include "actors/rules/change_text.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_changes.hpp"
 
 namespace change_text_test {
 

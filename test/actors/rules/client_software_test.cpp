@@ -2,6 +2,7 @@
 #include <string>
 
 #include "actors/rules/client_software.hpp"
+#include "messages/admin/users.hpp"
 
 namespace cafmq::client_software_test {
 

@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "actors/rules/group_rules.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_configuration.hpp"
 #include "messages/errors.hpp"
 
 namespace group_rules_test {

@@ -3,6 +3,7 @@
 #include <random>
 
 #include "actors/rules/master_balance.hpp"
+#include "messages/admin/settings.hpp"
 
 namespace master_balance_test {
 

@@ -3,6 +3,8 @@
 #include "actors/security/authorization.hpp"
 #include "actors/security/principal.hpp"
 #include "config/plain_acl.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/copying.hpp"
 #include "messages/errors.hpp"
 

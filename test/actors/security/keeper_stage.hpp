@@ -9,6 +9,7 @@
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
 #include "actors/security/keeper_requests.hpp"
+#include "messages/admin/controller_status.hpp"
 #include "support/deterministic_system.hpp"
 
 namespace cafmq::test {

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/group_description.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag.hpp"
 #include "messages/remoting/bodies.hpp"

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/client_bodies.hpp"
 

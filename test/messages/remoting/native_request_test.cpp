@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "messages/admin.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/producing.hpp"
 #include "messages/remoting/native_request.hpp"
 

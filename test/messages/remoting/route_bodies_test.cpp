@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/remoting/bodies.hpp"
 
 using namespace cafmq;

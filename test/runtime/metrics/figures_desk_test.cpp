@@ -2,6 +2,7 @@
 #include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 
+#include "messages/admin/lag_report.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag_snapshot.hpp"
 #include "runtime/metrics/figures_desk.hpp"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"

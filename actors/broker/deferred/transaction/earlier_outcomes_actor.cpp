@@ -5,6 +5,7 @@
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
 #include "actors/rules/same_write.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 
 namespace cafmq::transactions {

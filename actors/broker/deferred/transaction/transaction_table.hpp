@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "config/broker_config.hpp"
+#include "messages/admin/open_transactions.hpp"
 #include "messages/codec/half_notes.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/transactions.hpp"

@@ -8,6 +8,7 @@
 
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/admin/broker_status.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/replication.hpp"
 

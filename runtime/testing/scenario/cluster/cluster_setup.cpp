@@ -1,5 +1,6 @@
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 
+#include "messages/admin/topic_changes.hpp"
 #include "messages/compaction.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/static_topics.hpp"

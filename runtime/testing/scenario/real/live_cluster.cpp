@@ -4,6 +4,8 @@
 #include <set>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/group_questions.hpp"

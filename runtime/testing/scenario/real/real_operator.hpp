@@ -6,6 +6,7 @@
 #include <mutex>
 #include <thread>
 
+#include "messages/admin/promotion.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"
 #include "runtime/testing/scenario/cluster/cluster_files.hpp"

@@ -6,6 +6,12 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/store_findings.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/lane_report.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/admin/topic_overview.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/batch_messages.hpp"
 #include "messages/group_flow.hpp"
 #include "runtime/testing/scenario/story_message.hpp"

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "messages/admin/broker_status.hpp"
 #include "messages/client_consuming.hpp"
 #include "messages/handles/store.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"

@@ -4,6 +4,8 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/reports/checkup.hpp"

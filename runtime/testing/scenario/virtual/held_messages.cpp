@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/storage/truncated_store.hpp"
 #include "runtime/testing/scenario/story_message.hpp"

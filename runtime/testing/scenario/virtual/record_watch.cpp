@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"

@@ -7,6 +7,7 @@
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "messages/admin.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/virtual/log_contents.hpp"

@@ -2,6 +2,8 @@
 
 #include "actors/broker/store/store_view.hpp"
 #include "actors/rules/site_rules.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"

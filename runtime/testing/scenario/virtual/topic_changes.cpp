@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "messages/admin.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"

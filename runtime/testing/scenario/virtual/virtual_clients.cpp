@@ -6,6 +6,7 @@
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "config/config_reader.hpp"
+#include "messages/admin/group_changes.hpp"
 #include "runtime/testing/scenario/sdk/sdk_client.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/virtual_performance.hpp"

@@ -1,3 +1,4 @@
+#include "messages/admin/group_changes.hpp"
 #include "messages/group_flow.hpp"
 #include "runtime/testing/scenario/judge/lane_checks.hpp"
 #include "runtime/testing/scenario/story_file.hpp"

@@ -1,6 +1,11 @@
 // The steps that change a running cluster, as cafmq does it.
 #include <algorithm>
 
+#include "messages/admin/controller_set.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/operations.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/testing/scenario/virtual/served_state.hpp"

@@ -4,6 +4,8 @@
 
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "config/name_server_config.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/step_table.hpp"

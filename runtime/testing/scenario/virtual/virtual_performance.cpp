@@ -8,6 +8,7 @@
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "config/config_reader.hpp"
+#include "messages/admin/group_changes.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/replica_state.hpp"
 #include "messages/tunnel.hpp"

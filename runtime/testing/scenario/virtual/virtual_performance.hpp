@@ -13,6 +13,8 @@
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/config_reader.hpp"
+#include "messages/admin/group_configuration.hpp"
+#include "messages/admin/promotion.hpp"
 #include "runtime/testing/scenario/cluster/node_settings.hpp"
 #include "runtime/testing/scenario/stage.hpp"
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"

@@ -3,6 +3,9 @@
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "messages/admin/controller_status.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "runtime/testing/scenario/sdk/sdk_client.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/admin/setting_changes.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/operations.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/tier_steps.hpp"

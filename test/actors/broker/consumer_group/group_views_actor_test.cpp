@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/group_stage.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/choosing_members.hpp"
 
 using namespace std::chrono_literals;

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/progress_table.hpp"
+#include "messages/admin/group_queue.hpp"
 
 using namespace std::chrono_literals;
 

@@ -2,6 +2,8 @@
 
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/group_list.hpp"
 #include "support/broker_stage.hpp"
 
 using namespace std::chrono_literals;

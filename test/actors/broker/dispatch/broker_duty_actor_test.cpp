@@ -1,5 +1,7 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/cluster_info.hpp"
 #include "support/broker_stage.hpp"
 
 using namespace std::chrono_literals;

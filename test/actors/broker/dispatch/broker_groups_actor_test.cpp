@@ -2,6 +2,8 @@
 
 #include "actors/broker/dispatch/used_topics.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_list.hpp"
 #include "support/broker_stage.hpp"
 
 namespace cafmq::broker_groups_actor_test {

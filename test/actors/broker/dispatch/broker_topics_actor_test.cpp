@@ -1,5 +1,9 @@
 #include <doctest/doctest.h>
 
+#include "messages/admin/broker_status.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "support/broker_stage.hpp"
 
 namespace cafmq::broker_topics_actor_test {

@@ -12,6 +12,7 @@
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

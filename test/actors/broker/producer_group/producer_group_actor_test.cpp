@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "messages/admin/group_summary.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;

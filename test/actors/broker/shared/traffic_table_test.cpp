@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/shared/load.hpp"
+#include "messages/admin/traffic.hpp"
 
 namespace traffic_table_test {
 

@@ -7,6 +7,7 @@
 
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/traffic.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/faulty_directory.hpp"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/broker/store/deleted_topics.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"

@@ -7,6 +7,7 @@
 #include "actors/broker/store/log/flush_job.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/properties.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"

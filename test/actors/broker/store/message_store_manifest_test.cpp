@@ -3,6 +3,7 @@
 
 #include "actors/broker/store/recovery/store_inventory.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "support/retention_stage.hpp"
 
 namespace message_store_manifest_test {

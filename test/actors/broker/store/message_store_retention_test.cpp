@@ -7,6 +7,7 @@
 #include "actors/broker/store/sealed/pending_rules.hpp"
 #include "actors/broker/store/sealed/retained_file.hpp"
 #include "actors/broker/store/sealed/retained_log.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/half_notes.hpp"
 #include "messages/codec/timer_mark.hpp"
 #include "support/retention_stage.hpp"

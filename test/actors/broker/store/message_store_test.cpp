@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/message_store.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/memory_directory.hpp"
 #include "support/child_process.hpp"

@@ -9,6 +9,7 @@
 
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "runtime/storage/memory_directory.hpp"

@@ -8,6 +8,9 @@
 #include <vector>
 
 #include "actors/client/routing/client_actor.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/admin/route_changes.hpp"
+#include "messages/admin/topic_overview.hpp"
 #include "messages/client_events.hpp"
 #include "support/deterministic_system.hpp"
 

@@ -8,6 +8,7 @@
 #include "actors/gateway/grpc/client_handles.hpp"
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/security/shared_rules.hpp"
+#include "messages/admin/open_transactions.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/codec/base64.hpp"
 

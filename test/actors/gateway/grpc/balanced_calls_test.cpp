@@ -3,6 +3,7 @@
 
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/support/log.hpp"
+#include "messages/admin/group_description.hpp"
 
 namespace balanced_calls_test {
 

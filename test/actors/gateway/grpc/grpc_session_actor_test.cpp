@@ -1,6 +1,10 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/grpc/grpc_stage.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/admin/promotion.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

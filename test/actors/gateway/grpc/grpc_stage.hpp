@@ -5,6 +5,8 @@
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/grpc/http2_client.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
+#include "messages/admin/topic_changes.hpp"
+#include "messages/admin/topic_stats.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::test {

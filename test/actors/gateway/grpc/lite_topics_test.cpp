@@ -4,6 +4,11 @@
 
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/gateway/grpc/lite_translation.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_configuration.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/offset_reset.hpp"
+#include "messages/admin/promotion.hpp"
 
 namespace lite_topics_test {
 

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/grpc/grpc_stage.hpp"
+#include "messages/admin/group_description.hpp"
 
 namespace session_health_test {
 

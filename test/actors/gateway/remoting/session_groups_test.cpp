@@ -3,6 +3,7 @@
 #include <map>
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
+#include "messages/admin/offset_reset.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/security/user_store.hpp"
+#include "messages/admin/broker_status.hpp"
 #include "messages/remoting/signature.hpp"
 #include "support/virtual_cluster.hpp"
 

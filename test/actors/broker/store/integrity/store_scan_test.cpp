@@ -6,6 +6,7 @@
 #include "actors/broker/store/integrity/store_scan.hpp"
 #include "actors/broker/store/integrity/unit_repair.hpp"
 #include "actors/broker/store/recovery/trailing_zeros.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "support/retention_stage.hpp"
 

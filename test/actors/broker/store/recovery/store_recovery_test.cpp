@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/recovery/store_recovery.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 

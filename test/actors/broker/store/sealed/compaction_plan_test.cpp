@@ -4,6 +4,7 @@
 #include "actors/broker/store/sealed/compaction_plan.hpp"
 #include "actors/broker/store/sealed/key_table.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/compaction.hpp"
 #include "support/tier_stage.hpp"
 

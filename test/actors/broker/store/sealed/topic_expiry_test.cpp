@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/store/sealed/topic_expiry.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "support/retention_stage.hpp"
 
 namespace topic_expiry_test {

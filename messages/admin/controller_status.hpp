@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "messages/controlling.hpp"
+
+namespace cafmq {
+
+/// Answer: `controller_status`.
+struct get_controller_status {};
+CAFMQ_INSPECT_EMPTY(get_controller_status)
+
+struct controller_status {
+  std::int64_t id = 0;
+  std::int64_t leader = 0; ///< 0: none is known
+  std::int64_t term = 0;
+  std::vector<cafmq::reign> reigns;  ///< sorted by broker name
+  std::vector<std::string> problems; ///< what needs an operator, one sentence each
+};
+CAFMQ_INSPECT(controller_status, id, leader, term, reigns, problems)
+
+} // namespace cafmq
