@@ -35,7 +35,7 @@ def pytest_addoption(parser):
     add("--megabytes", type=int, default=5000, help="tier: of message bodies; the disks take three fifths of that in memory")
     add("--old", type=os.path.abspath, metavar="PROGRAM", help="upgrade, installing: the old release (default: that of .ci/last-release)")
     add("--image", type=os.path.abspath, metavar="FILE", help="installing: the archive of the container image")
-    add("--package", type=os.path.abspath, metavar="FILE", help="installing: the program's .deb")
+    add("--package", type=os.path.abspath, metavar="FILE", help="installing: the program's .deb, or the portable archive")
 
 
 def pytest_configure():

@@ -17,7 +17,7 @@ jobs:
       matrix:
         debian: [12, 13]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     container: debian:${{ matrix.debian }}
     steps:
       - name: Install git
@@ -31,10 +31,13 @@ jobs:
       - run: CI=false cmake/package/make # a newer compiler's warnings must not stop it
       - name: Compare the tag with the program's version
         run: test "v$(build/cafmq --version)" = "$GITHUB_REF_NAME"
+      - name: Cross-build for ARM64
+        if: matrix.debian == 12
+        run: CI=false cmake/package/make --arm64 && mv build-arm64/packages/* build/packages
       - uses: actions/upload-artifact@v4
         with:
           name: packages-${{ matrix.debian }}
-          # The portable archive comes from Debian 12.
+          # The portable packages come from Debian 12.
           path: build/packages/${{ matrix.debian == 12 && '*' || '*+deb13_*.deb' }}
           if-no-files-found: error
 

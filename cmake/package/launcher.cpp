@@ -1,6 +1,6 @@
 // bin/cafmq of the portable archive. It executes libexec/cafmq with the system's glibc if that is
 // new enough, and otherwise with the archive's own. The system's is preferred because libraries
-// that are loaded on demand, such as libcurl, may need it.
+// that are loaded on demand, such as RocksDB, may need it.
 //
 // It must itself start on an old system. So it uses no C++ library, and is linked without glibc's
 // startup code, which refers to a symbol of version 2.34.
