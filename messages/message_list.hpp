@@ -319,12 +319,35 @@
   struct name;                                                                                     \
   template <>                                                                                      \
   struct detail::carried<name> {                                                                   \
+    using listed = name;                                                                           \
     static const message_functions functions;                                                      \
   };
 namespace cafmq {
 CAFMQ_MESSAGES(CAFMQ_DECLARE)
 } // namespace cafmq
 #undef CAFMQ_DECLARE
+
+namespace cafmq::detail {
+template <class T>
+concept listed_message = requires {
+  typename carried<T>::listed;
+};
+} // namespace cafmq::detail
+
+namespace caf {
+
+template <class T>
+struct mpi_field_access;
+
+/// Names a message in a handle's interface. CAF's own version needs the message's definition.
+template <cafmq::detail::listed_message T>
+struct mpi_field_access<T> {
+  auto operator()(const auto& types) const {
+    return types.portable_name(0, &cafmq::detail::carried<T>::functions.type);
+  }
+};
+
+} // namespace caf
 
 #define CAFMQ_TYPE_ID(name) CAF_ADD_TYPE_ID(cafmq, (cafmq::name))
 // Far above caf::first_custom_type_id, where the types of an application begin.

@@ -6,7 +6,7 @@ namespace cafmq {
 
 namespace {
 
-/// As `caf::actor_system::message_types` writes it, which would need each message's definition.
+/// As `caf::actor_system::message_types` writes it.
 std::string advertised_signature(const request_row& row) {
   return "caf::replies_to<" + std::string{row.name} + ">::with<" + std::string{row.response_name}
          + ">";
