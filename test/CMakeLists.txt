@@ -122,6 +122,7 @@ target_link_libraries(cafmq_planted PRIVATE cafmq_cli cafmq_warnings)
 
 cafmq_add_suite(tidy "" ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 set(pytest env CAFMQ=${PROJECT_BINARY_DIR}/cafmq ${CMAKE_CURRENT_SOURCE_DIR}/run)
+cafmq_add_suite(tidy_rules "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/tidy)
 cafmq_add_suite(harness "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/harness)
 cafmq_add_suite(bench "" ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/bench)
 cafmq_add_suite(version cafmq_program ${pytest} ${CMAKE_CURRENT_SOURCE_DIR}/version)

@@ -170,7 +170,7 @@ caf::error start_node(controller_pointer self) {
   return {};
 }
 
-controllers_changed news_for_brokers(const controller_generation& generation) {
+controllers_changed event_for_brokers(const controller_generation& generation) {
   return {static_cast<std::int64_t>(generation.number), generation.addresses()};
 }
 
@@ -181,31 +181,32 @@ void campaign(controller_pointer self) {
   if (state.node->leader() == 0) state.node->campaign(raft_now(self));
 }
 
-caf::error check_wish(const controller_state& state, const change_controllers& wish) {
+caf::error check_set_change(const controller_state& state,
+                            const change_controllers& requested_change) {
   const auto refuse = [](const std::string& why) {
     return make_error(errc::invalid_parameter, why);
   };
   if (state.led_term == 0) return not_leading(state);
-  if (wish.generation != static_cast<std::int64_t>(state.generation.number))
+  if (requested_change.generation != static_cast<std::int64_t>(state.generation.number))
     return refuse("the controller set has changed in the meantime; repeat the command");
-  if (wish.addresses.empty() || wish.addresses.size() > set_size_max)
+  if (requested_change.addresses.empty() || requested_change.addresses.size() > set_size_max)
     return refuse("there must be 1 to " + std::to_string(set_size_max) + " controllers");
-  for (const auto& address : wish.addresses)
-    if (!is_address(address) || std::ranges::count(wish.addresses, address) > 1)
+  for (const auto& address : requested_change.addresses)
+    if (!is_address(address) || std::ranges::count(requested_change.addresses, address) > 1)
       return refuse("'" + address + "' is not HOST:PORT, or is named twice");
   return {};
 }
 
-void propose_set(controller_pointer self, const change_controllers& wish,
+void propose_set(controller_pointer self, const change_controllers& requested_change,
                  const std::vector<controller_set>& found,
                  caf::typed_response_promise<controller_set> promise) {
   auto& state = self->state;
   look_after(self);
-  auto refused = check_wish(state, wish);
+  auto refused = check_set_change(state, requested_change);
   controller_generation next;
   if (const auto why = refused ? ""
                                : plan_generation(state.generation, state.config.controller_id,
-                                                 wish.addresses, found, next);
+                                                 requested_change.addresses, found, next);
       !why.empty())
     refused = make_error(errc::invalid_parameter, why);
   if (refused) return static_cast<void>(promise.deliver(std::move(refused)));
@@ -289,7 +290,7 @@ void begin_next_generation(controller_pointer self) {
   log::info("controllers-changed", "the controllers are now ",
             to_text(config_value{state.generation.addresses()}));
   for (const auto& [key, one] : std::exchange(state.members, {}))
-    self->send(caf::actor_cast<set_listener>(one.keeper), news_for_brokers(state.generation));
+    self->send(caf::actor_cast<set_listener>(one.keeper), event_for_brokers(state.generation));
   state.told.clear();
   if (state.led_term != 0) state.led_term = UINT64_MAX; // no term of the new log
   announce_generation(self);
@@ -355,7 +356,7 @@ void tell_generation(controller_pointer self, const report_member& report) {
     state.told_since = now;
   }
   if (state.told.emplace(report.broker, report.member).second)
-    self->send(keeper, news_for_brokers(state.generation));
+    self->send(keeper, event_for_brokers(state.generation));
 }
 
 controller_set describe_set(const controller_state& state) {
@@ -369,18 +370,20 @@ controller_set describe_set(const controller_state& state) {
 }
 
 /// Each wanted controller must respond, so the new set begins complete.
-caf::result<controller_set> change_set(controller_pointer self, const change_controllers& wish) {
-  audit::native_change(self->system(), self->current_sender(), change_text(wish));
+caf::result<controller_set> change_set(controller_pointer self,
+                                       const change_controllers& requested_change) {
+  audit::native_change(self->system(), self->current_sender(), change_text(requested_change));
   look_after(self);
-  if (auto refused = check_wish(self->state, wish)) return refused;
+  if (auto refused = check_set_change(self->state, requested_change)) return refused;
   auto promise = self->make_response_promise<controller_set>();
-  const auto found = std::make_shared<std::vector<controller_set>>(wish.addresses.size());
+  const auto found =
+    std::make_shared<std::vector<controller_set>>(requested_change.addresses.size());
   const countdown open{found->size(), [=](const caf::error& why) mutable {
                          if (why) return static_cast<void>(promise.deliver(why));
-                         propose_set(self, wish, *found, promise);
+                         propose_set(self, requested_change, *found, promise);
                        }};
   for (std::size_t i = 0; i < found->size(); ++i) {
-    const auto& address = wish.addresses[i];
+    const auto& address = requested_change.addresses[i];
     const auto fail = [=](const caf::error& why) {
       open.finish(make_error(errc::invalid_parameter,
                              "the controller at " + address + " does not respond (" + sentence(why)

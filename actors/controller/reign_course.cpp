@@ -325,12 +325,12 @@ std::optional<begin_reign> reign_course::next_reign(const registered_reign& form
                                                     name_state& name, time_point now) {
   if (former.waits_for_copies)
     if (auto better = replacements(former, name, now); !better.empty())
-      return replacing_reign(former, std::move(better), name, now);
+      return replacing_epoch(former, std::move(better), name, now);
   const bool is_fenced = name.fence.epoch == former.reign.epoch;
   if (const auto* running = running_master(former, name, now); running != nullptr && is_fenced)
     return reign_of(*running, &former, name, has_all::certainly);
   if (!is_fenced && !is_vacant(former, name, now)) return std::nullopt;
-  if (can_vote(former, name, now)) return voted_reign(former, name, now);
+  if (can_vote(former, name, now)) return voted_epoch(former, name, now);
   const auto* master = successor(former, name, now);
   if (master == nullptr && rules_.may_elect_unclean
       && now >= std::max(began_, name.master_heard) + 2 * rules_.lease)
@@ -349,7 +349,7 @@ std::vector<begin_reign> reign_course::due(time_point now) {
     const auto* former = agreed_.find(broker);
     const auto floor = new_generation(former, name);
     auto next =
-      floor > 0 ? generation_reign(former, name, floor, now) : takeover_reign(broker, name, now);
+      floor > 0 ? generation_epoch(former, name, floor, now) : takeover_epoch(broker, name, now);
     if (!next && !name.takeover && floor == 0)
       next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
     if (!next) continue;

@@ -138,7 +138,7 @@ private:
   void hear(member_state one, time_point now);
   /// The epoch floor of a site generation that has had no master yet; 0: there is none.
   static std::int64_t new_generation(const registered_reign* former, const name_state& name);
-  std::optional<begin_reign> generation_reign(const registered_reign* former, name_state& name,
+  std::optional<begin_reign> generation_epoch(const registered_reign* former, name_state& name,
                                               std::int64_t floor, time_point now) const;
   static replica_set set_of(const registered_reign& agreed) {
     return {agreed.reign.in_sync, agreed.quorum};
@@ -173,7 +173,7 @@ private:
   begin_reign reign_of(const member_state& master, const registered_reign* former,
                        const name_state& name, has_all complete = has_all::perhaps) const;
 
-  // reign_voting.cpp
+  // replica_voting.cpp
   const member_state* running_master(const registered_reign& agreed, const name_state& name,
                                      time_point now) const;
   /// Adds the fault `unreachable` to a report, if it has held since an earlier one.
@@ -191,13 +191,13 @@ private:
   /// The replicas that could be elected, and would do better than a master that has a fault.
   std::vector<std::int64_t> replacements(const registered_reign& agreed, const name_state& name,
                                          time_point now) const;
-  std::optional<begin_reign> replacing_reign(const registered_reign& former,
+  std::optional<begin_reign> replacing_epoch(const registered_reign& former,
                                              std::vector<std::int64_t> candidates, name_state& name,
                                              time_point now);
-  std::optional<begin_reign> voted_reign(const registered_reign& former, name_state& name,
+  std::optional<begin_reign> voted_epoch(const registered_reign& former, name_state& name,
                                          time_point now);
 
-  // reign_overruling.cpp
+  // replica_takeover.cpp
   /// Before the first reign: replicas that are not running, and that the others have known or that
   /// have reported a longer log.
   std::vector<std::string> unheard_peers(const name_state& name, time_point now) const;
@@ -212,7 +212,7 @@ private:
                               time_point now) const;
   const member_state* fuller_than_empty_master(const registered_reign& agreed,
                                                const name_state& name, time_point now) const;
-  std::optional<begin_reign> takeover_reign(const broker_name& broker, name_state& name,
+  std::optional<begin_reign> takeover_epoch(const broker_name& broker, name_state& name,
                                             time_point now);
 
   const reign_register& agreed_;

@@ -6,7 +6,7 @@
 
 #include "actors/rules/offset_reset.hpp"
 #include "actors/rules/start_position.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/security/user_store.hpp"
 #include "actors/support/countdown.hpp"

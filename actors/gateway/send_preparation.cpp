@@ -21,7 +21,7 @@ namespace {
 constexpr std::string_view half_mark = "TRAN_MSG";
 
 /// What the properties of a message ask for.
-struct wishes {
+struct send_options {
   std::string_view unique_key;
 
   bool is_half = false;
@@ -46,8 +46,8 @@ struct wishes {
   }
 };
 
-wishes wishes_of(std::string_view properties) {
-  wishes result;
+send_options send_options_of(std::string_view properties) {
+  send_options result;
   for_each_property(properties, [&](auto name, auto value) { result.note(name, value); });
   return result;
 }
@@ -74,7 +74,7 @@ bool is_reserved(std::string_view name, const envelope& from) {
 /// Appends the draft of one message, with what a broker adds to its properties.
 caf::error add_message(envelope& from, const decoded_message& one, translated_send& result) {
   const auto& [body, own, flag] = one;
-  wishes wanted;
+  send_options wanted;
   std::size_t kept_bytes = 0;
   for_each_property(own, [&](std::string_view name, std::string_view value) {
     wanted.note(name, value);
@@ -182,7 +182,7 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
     result.sent.recall_handle =
       base64_url(recall_prefix(request.topic, facts) + std::to_string(wish_of(properties, now).due)
                  + " " + result.sent.unique_key);
-  const auto wanted = wishes_of(properties);
+  const auto wanted = send_options_of(properties);
   batch.producer_group.value = request.producer_group;
   batch.queue = request.queue;
   batch.count = static_cast<std::int32_t>(result.sent.starts.size()) + 1;

@@ -15,9 +15,9 @@ constexpr std::string_view lite_key_prefix = "%LMQ%$";
 constexpr char lite_key_separator = '$';
 constexpr std::chrono::minutes lite_expiration_max = std::chrono::days{30};
 
-bool is_lite_letter(char letter) {
-  return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z')
-         || (letter >= '0' && letter <= '9') || letter == '-' || letter == '_';
+bool is_lite_character(char one_char) {
+  return (one_char >= 'a' && one_char <= 'z') || (one_char >= 'A' && one_char <= 'Z')
+         || (one_char >= '0' && one_char <= '9') || one_char == '-' || one_char == '_';
 }
 
 /// The position of the separator behind the parent's name; npos: it is not a key.
@@ -30,7 +30,7 @@ std::size_t end_of_lite_parent(std::string_view key) {
 
 bool is_lite_name(std::string_view name) {
   return !name.empty() && name.size() <= lite_topic_bytes_max
-         && std::ranges::all_of(name, is_lite_letter);
+         && std::ranges::all_of(name, is_lite_character);
 }
 
 caf::error check_lite_name(std::string_view name) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "messages/errors.hpp"
 #include "messages/remoting/access_bodies.hpp"
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "actors/security/authorization.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "actors/security/user_store.hpp"
 #include "actors/support/log.hpp"
@@ -229,14 +229,14 @@ caf::result<access_answer> serve(keeper_pointer self, access_request& request) {
     if (wants_lease(request)) self->state.leases.grant(rules, self->clock().now());
     return share_rules(request, rules, self->state.shared);
   }
-  switch (static_cast<keeper_code>(request.code)) {
-    case keeper_code::exchange_users: {
+  switch (static_cast<internal_code>(request.code)) {
+    case internal_code::exchange_users: {
       auto promise = self->make_response_promise<access_answer>();
       respond_in_effect(self, promise, answer_peer(self->state, request));
       return promise;
     }
-    case keeper_code::check_signature: return check_signature(self->state, request);
-    case keeper_code::catch_up: {
+    case internal_code::check_signature: return check_signature(self->state, request);
+    case internal_code::catch_up: {
       auto promise = self->make_response_promise<access_answer>();
       run_exchange(self, [=](const exchange_result&) mutable { promise.deliver(access_answer{}); });
       return promise;

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/errors.hpp"
 #include "messages/tunnel.hpp"

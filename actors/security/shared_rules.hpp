@@ -16,7 +16,7 @@
 
 namespace cafmq::gateway {
 
-/// Of the `access_request`, beside those in `keeper_code`. Clients cannot send it.
+/// Of the `access_request`, beside those in `internal_code`. Clients cannot send it.
 inline constexpr std::int32_t share_rules_code = 30'111;
 
 /// The proxy counts it from its request, the broker from its response.

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/admin/cluster_info.hpp"

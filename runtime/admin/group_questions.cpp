@@ -10,7 +10,7 @@
 #include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/lag_requests.hpp"
-#include "runtime/admin/operation_questions.hpp"
+#include "runtime/admin/operation_requests.hpp"
 #include "runtime/admin/topic_questions.hpp"
 
 namespace cafmq::administration {

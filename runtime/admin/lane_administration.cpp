@@ -4,7 +4,7 @@
 #include "actors/rules/lane_family.hpp"
 #include "messages/admin/group_description.hpp"
 #include "runtime/admin/group_questions.hpp"
-#include "runtime/admin/operation_questions.hpp"
+#include "runtime/admin/operation_requests.hpp"
 
 namespace cafmq::administration {
 

@@ -14,7 +14,7 @@ received_message view_message(const cluster_questions& cluster, const std::strin
                               const topic_name& topic);
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id);
 
-// In scheduled_questions.cpp.
+// In scheduled_requests.cpp.
 scheduled_list scheduled_messages(const cluster_questions& cluster, const scheduled_query& query);
 message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one);
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "messages/admin/promotion.hpp"
-#include "runtime/admin/operation_questions.hpp"
+#include "runtime/admin/operation_requests.hpp"
 
 namespace cafmq::administration {
 

@@ -28,14 +28,14 @@ std::string index_object(const std::string& name) {
   return std::string{indexes_folder} + "/" + name;
 }
 
-caf::error chunk_fault(const backup_location& location, const named_backup& backup,
+caf::error chunk_fault(const object_location& location, const named_backup& backup,
                        const indexed_file& file, const chunk& one, const char* what) {
   return make_error(errc::store_corrupt, "backup " + backup.name + " cannot restore " + file.path
                                            + ": " + location.description() + "/"
                                            + chunk_object(file.path, one) + " " + what);
 }
 
-caf::error no_backup(backup_location& location) {
+caf::error no_backup(object_location& location) {
   bool has_chunks = false;
   const auto listed =
     location.list(chunks_folder, [&](const std::string&, std::int64_t) { has_chunks = true; });
@@ -48,7 +48,7 @@ caf::error no_backup(backup_location& location) {
                                            + "/. Run cafmq backup create again to complete it");
 }
 
-caf::expected<void> add_unlisted(backup_location& location, std::vector<std::string>& names) {
+caf::expected<void> add_unlisted(object_location& location, std::vector<std::string>& names) {
   const auto is_archived = [](const auto& read) {
     return !read && code_of(read.error()) == errc::not_supported;
   };
@@ -65,7 +65,7 @@ caf::expected<void> add_unlisted(backup_location& location, std::vector<std::str
   return caf::unit;
 }
 
-caf::expected<std::int64_t> remove_unused_chunks(backup_location& location, const chunk_set& used) {
+caf::expected<std::int64_t> remove_unused_chunks(object_location& location, const chunk_set& used) {
   std::vector<std::string> unused;
   std::int64_t unused_bytes = 0;
   const auto listed = location.list(chunks_folder, [&](const auto& object, std::int64_t bytes) {
@@ -81,7 +81,7 @@ caf::expected<std::int64_t> remove_unused_chunks(backup_location& location, cons
 
 } // namespace
 
-caf::expected<std::vector<std::string>> backup_names(backup_location& location) {
+caf::expected<std::vector<std::string>> backup_names(object_location& location) {
   std::vector<std::string> names;
   const auto listed = location.list(indexes_folder, [&](const std::string& object, std::int64_t) {
     if (auto name = object.substr(object.find('/') + 1); backup_number(name))
@@ -96,7 +96,7 @@ caf::expected<std::vector<std::string>> backup_names(backup_location& location) 
   return names;
 }
 
-caf::expected<void> save_backup(backup_location& location, const named_backup& backup,
+caf::expected<void> save_backup(object_location& location, const named_backup& backup,
                                 const std::vector<std::string>& earlier) {
   if (location.may_list_late()) {
     std::string recent;
@@ -117,7 +117,7 @@ caf::expected<void> save_backup(backup_location& location, const named_backup& b
                       + " does not return the index that it has accepted; run the command again");
 }
 
-caf::expected<named_backup> load_backup(backup_location& location, const std::string& name) {
+caf::expected<named_backup> load_backup(object_location& location, const std::string& name) {
   if (name.empty()) {
     const auto names = backup_names(location);
     if (!names) return names.error();
@@ -140,7 +140,7 @@ caf::expected<named_backup> load_backup(backup_location& location, const std::st
   return named_backup{name, std::move(*index)};
 }
 
-caf::expected<chunk_set> chunk_set::stored_in(backup_location& location) {
+caf::expected<chunk_set> chunk_set::stored_in(object_location& location) {
   chunk_set found;
   const auto listed =
     location.list_readable(chunks_folder, [&](const auto& object, std::int64_t bytes) {
@@ -165,7 +165,7 @@ bool chunk_set::contains(const std::string& object, std::int64_t bytes) const {
                             chunk_hash(object, bytes));
 }
 
-caf::expected<void> check_complete(backup_location& location, const named_backup& backup) {
+caf::expected<void> check_complete(object_location& location, const named_backup& backup) {
   const auto stored = chunk_set::stored_in(location);
   if (!stored) return stored.error();
   const auto check = [&](chunk_number number, std::string& buffer) -> caf::expected<void> {
@@ -178,7 +178,7 @@ caf::expected<void> check_complete(backup_location& location, const named_backup
   return for_each_chunk(backup.index.files, check, {});
 }
 
-caf::expected<void> fetch_chunk(backup_location& location, const named_backup& backup,
+caf::expected<void> fetch_chunk(object_location& location, const named_backup& backup,
                                 chunk_number number, std::string& out) {
   const auto& file = backup.index.files[number.file];
   const auto& one = file.chunks[number.chunk];
@@ -192,7 +192,7 @@ caf::expected<void> fetch_chunk(backup_location& location, const named_backup& b
   return caf::unit;
 }
 
-caf::expected<std::vector<std::string>> verify_backup(backup_location& location,
+caf::expected<std::vector<std::string>> verify_backup(object_location& location,
                                                       const named_backup& backup,
                                                       const progress_callback& progress) {
   std::mutex mutex;
@@ -209,7 +209,7 @@ caf::expected<std::vector<std::string>> verify_backup(backup_location& location,
   return faults;
 }
 
-caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep,
+caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
                                             const std::string& newest) {
   assert(keep > 0);
   if (auto begun = location.begin_writing(); !begun) return begun.error();

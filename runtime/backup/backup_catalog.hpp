@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "runtime/backup/backup_index.hpp"
-#include "runtime/backup/backup_location.hpp"
 #include "runtime/backup/chunk_workers.hpp"
+#include "runtime/backup/object_location.hpp"
 
 namespace cafmq::backup {
 
@@ -19,21 +19,21 @@ struct named_backup {
 };
 
 /// The names of the backups, oldest first.
-caf::expected<std::vector<std::string>> backup_names(backup_location& location);
+caf::expected<std::vector<std::string>> backup_names(object_location& location);
 
 /// Writes the index, which completes a backup, and reads it back. `earlier`: its `backup_names`.
-caf::expected<void> save_backup(backup_location& location, const named_backup& backup,
+caf::expected<void> save_backup(object_location& location, const named_backup& backup,
                                 const std::vector<std::string>& earlier);
 
 /// The newest backup if `name` is empty. An older one never replaces a damaged one silently.
 /// Errors: message_not_found, store_corrupt, io_error.
-caf::expected<named_backup> load_backup(backup_location& location, const std::string& name);
+caf::expected<named_backup> load_backup(object_location& location, const std::string& name);
 
 /// Chunks by name and size, in eight bytes each.
 class chunk_set {
 public:
   /// The chunks that the location lists, without archived ones.
-  static caf::expected<chunk_set> stored_in(backup_location& location);
+  static caf::expected<chunk_set> stored_in(object_location& location);
 
   void add(const std::vector<indexed_file>& files);
   bool contains(const std::string& object, std::int64_t bytes) const;
@@ -44,14 +44,14 @@ private:
 
 /// Checks that each chunk can be read: by a listing, or else by reading it. Errors: store_corrupt,
 /// with names; not_supported; io_error.
-caf::expected<void> check_complete(backup_location& location, const named_backup& backup);
+caf::expected<void> check_complete(object_location& location, const named_backup& backup);
 
 /// Reads a chunk and checks it. Errors: store_corrupt, with names; io_error.
-caf::expected<void> fetch_chunk(backup_location& location, const named_backup& backup,
+caf::expected<void> fetch_chunk(object_location& location, const named_backup& backup,
                                 chunk_number number, std::string& out);
 
 /// Reads all of a backup. Returns a sentence for each chunk that is missing or damaged.
-caf::expected<std::vector<std::string>> verify_backup(backup_location& location,
+caf::expected<std::vector<std::string>> verify_backup(object_location& location,
                                                       const named_backup& backup,
                                                       const progress_callback& progress);
 
@@ -63,7 +63,7 @@ struct pruned_backups {
 /// Removes all but the newest `keep` backups, and then the chunks that none of these uses. It
 /// removes nothing if the index of one of these is damaged (store_corrupt). `newest` stays even if
 /// the location does not show it yet. Pre: `keep` > 0.
-caf::expected<pruned_backups> prune_backups(backup_location& location, std::int64_t keep,
+caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
                                             const std::string& newest = {});
 
 } // namespace cafmq::backup

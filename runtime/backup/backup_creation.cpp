@@ -38,7 +38,7 @@ indexed_file plan_file(const snapshot_file& source, const indexed_file* former) 
 /// Copies snapshots of one store, each on the basis of the one before.
 class snapshot_copier {
 public:
-  snapshot_copier(const backup_request& request, backup_location& location,
+  snapshot_copier(const backup_request& request, object_location& location,
                   std::vector<indexed_file> former)
       : request_(request), location_(location), files_(std::move(former)) {}
 
@@ -139,7 +139,7 @@ private:
   }
 
   const backup_request& request_;
-  backup_location& location_;
+  object_location& location_;
   std::vector<indexed_file> files_;
   chunk_set in_use_;
   std::map<std::string, log_position> corrupt_;
@@ -161,7 +161,7 @@ caf::expected<store_snapshot> snapshot_for(const backup_request& request) {
 
 /// The files of the newest backup with an intact index. Pruning would remove the backups of another
 /// store, so two stores never share a location.
-caf::expected<std::vector<indexed_file>> former_files(backup_location& location,
+caf::expected<std::vector<indexed_file>> former_files(object_location& location,
                                                       const std::vector<std::string>& names,
                                                       const std::string& store_id) {
   for (auto name = names.rbegin(); name != names.rend(); ++name) {
@@ -204,7 +204,7 @@ caf::expected<backup_index> copy_consistently(const backup_request& request,
   }
 }
 
-caf::expected<void> complete(backup_location& location, const named_backup& backup,
+caf::expected<void> complete(object_location& location, const named_backup& backup,
                              const std::vector<std::string>& earlier) {
   if (auto synced = location.sync(); !synced) return synced;
   if (auto whole = check_complete(location, backup); !whole)
@@ -218,7 +218,7 @@ caf::expected<void> complete(backup_location& location, const named_backup& back
 } // namespace
 
 caf::expected<created_backup> create_backup(const backup_request& request,
-                                            backup_location& location) {
+                                            object_location& location) {
   const auto begun = request.clock();
   auto early = snapshot_for(request);
   if (!early) return early.error();

@@ -34,6 +34,6 @@ struct created_backup {
 /// the earlier backups are unchanged, and the next call reuses what was copied. Errors: those of
 /// `take_snapshot`; invalid_parameter if the location belongs to another store; store_locked.
 caf::expected<created_backup> create_backup(const backup_request& request,
-                                            backup_location& location);
+                                            object_location& location);
 
 } // namespace cafmq::backup

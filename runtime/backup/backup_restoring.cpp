@@ -7,7 +7,7 @@
 #include <set>
 #include <unistd.h>
 
-#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/metadata_store/settings_actor.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
 #include "config/settings_overlay.hpp"
 #include "runtime/backup/open_file.hpp"
@@ -116,7 +116,7 @@ caf::expected<void> note_restore(file_directory& store, wall_time_ms backup, wal
 
 } // namespace
 
-caf::expected<std::int64_t> restore_backup(backup_location& location, const named_backup& backup,
+caf::expected<std::int64_t> restore_backup(object_location& location, const named_backup& backup,
                                            const std::string& root,
                                            const progress_callback& progress,
                                            const std::function<wall_time_ms()>& clock) {

@@ -16,7 +16,7 @@ namespace cafmq::backup {
 ///
 /// Errors: invalid_parameter if the folder holds anything else, which stays unchanged;
 /// store_corrupt, with the name of the missing or damaged chunk; store_locked; io_error.
-caf::expected<std::int64_t> restore_backup(backup_location& location, const named_backup& backup,
+caf::expected<std::int64_t> restore_backup(object_location& location, const named_backup& backup,
                                            const std::string& root,
                                            const progress_callback& progress,
                                            const std::function<wall_time_ms()>& clock = {});

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "messages/errors.hpp"
-#include "runtime/backup/backup_location.hpp"
+#include "runtime/backup/object_location.hpp"
 #include "runtime/backup/open_file.hpp"
 
 namespace cafmq::backup {
@@ -19,7 +19,7 @@ enum class folder_use : std::uint8_t {
 };
 
 /// Objects in a folder. They may hold passwords, so only the owner can read what is written here.
-class folder_location : public backup_location {
+class folder_location : public object_location {
 public:
   explicit folder_location(std::string root, folder_use use = folder_use::backups)
       : root_(std::move(root)), is_tier_(use == folder_use::tier) {}

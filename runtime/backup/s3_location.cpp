@@ -20,7 +20,7 @@ constexpr std::size_t page_bytes_max = 4UL * 1024 * 1024;
 
 } // namespace
 
-caf::expected<std::shared_ptr<backup_location>> s3_location::open(const s3_settings& settings) {
+caf::expected<std::shared_ptr<object_location>> s3_location::open(const s3_settings& settings) {
   const auto is_cancelled = std::make_shared<std::atomic<bool>>(false);
   auto send = make_curl_transport(settings.ca_bundle, [=] { return is_cancelled->load(); });
   if (!send) return send.error();
@@ -28,7 +28,7 @@ caf::expected<std::shared_ptr<backup_location>> s3_location::open(const s3_setti
   auto opened =
     std::make_shared<s3_location>(settings, s3_ports{std::move(*send), pause, system_wall_clock()});
   opened->is_cancelled_ = is_cancelled;
-  return std::shared_ptr<backup_location>{std::move(opened)};
+  return std::shared_ptr<object_location>{std::move(opened)};
 }
 
 caf::error s3_location::failure(const char* verb, const std::string& object,

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "runtime/backup/backup_location.hpp"
+#include "runtime/backup/object_location.hpp"
 #include "runtime/backup/s3_client.hpp"
 
 namespace cafmq::backup {
@@ -15,12 +15,12 @@ namespace cafmq::backup {
 struct xml_element;
 
 /// Objects in an S3 bucket. Each object is one PUT, so a broken upload leaves nothing behind.
-class s3_location : public backup_location {
+class s3_location : public object_location {
 public:
   s3_location(const s3_settings& settings, s3_ports ports)
       : name_(settings.name), prefix_(settings.prefix), client_(settings, std::move(ports)) {}
   /// With the real network and clock. It contacts no server yet. Error: io_error, without libcurl.
-  static caf::expected<std::shared_ptr<backup_location>> open(const s3_settings& settings);
+  static caf::expected<std::shared_ptr<object_location>> open(const s3_settings& settings);
 
   std::string description() const override { return name_; }
   bool may_list_late() const override { return true; }

@@ -443,14 +443,15 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
   self->ack_writes(socket, true);
   self->configure_read(socket, io::receive_policy::at_most(state.read_bytes));
   return {
-    [=](io::new_data_msg& news) {
+    [=](io::new_data_msg& notification) {
       if (self->state.terms->tls->send_timeout().count() > 0)
-        self->state.backlog.note_read(news.buf.size(), has_unread_bytes(*self->state.scribe),
-                                      self->clock().now());
+        self->state.backlog.note_read(notification.buf.size(),
+                                      has_unread_bytes(*self->state.scribe), self->clock().now());
       auto& start = self->state.start;
-      start ? take_start(self, *start, news.buf) : take_or_defer(self, news.buf);
+      start ? take_start(self, *start, notification.buf) : take_or_defer(self, notification.buf);
       // CAF reads into this buffer again, and never shrinks it.
-      if (news.buf.capacity() > 2 * self->state.read_bytes) news.buf = std::vector<char>{};
+      if (notification.buf.capacity() > 2 * self->state.read_bytes)
+        notification.buf = std::vector<char>{};
     },
     [=](handshake_due) { begin_handshake(self); },
     [=](connection_evicted) { evict(self); },
@@ -460,8 +461,8 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
       grant_permits(self);
     },
     [=](client_output& output) { take_output(self, output); },
-    [=](const io::data_transferred_msg& news) {
-      self->state.unread_bytes = news.remaining;
+    [=](const io::data_transferred_msg& notification) {
+      self->state.unread_bytes = notification.remaining;
       self->state.is_heard = true;
       adjust_reading(self);
     },

@@ -126,10 +126,10 @@ caf::behavior forwarder_actor(pointer self, const parts& own) {
       state.waiting.insert(state.waiting.end(), input.frames.begin(), input.frames.end());
       write_waiting(self);
     },
-    [=](const io::new_data_msg& news) {
-      self->send(self->state.own.client, gateway::client_output{news.buf});
+    [=](const io::new_data_msg& notification) {
+      self->send(self->state.own.client, gateway::client_output{notification.buf});
     },
-    [=](const io::data_transferred_msg& news) { settle(self, news.remaining); },
+    [=](const io::data_transferred_msg& notification) { settle(self, notification.remaining); },
     [=](const io::connection_closed_msg&) { self->quit(); },
   };
 }

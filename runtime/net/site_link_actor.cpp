@@ -99,9 +99,9 @@ link_inbox::behavior_type link_actor(link_pointer self, const remote::line_maker
   return {
     [=](const get_site& query) { return call<site_listing>(self, query); },
     [=](const learner_request& request) { return call<learner_response>(self, request); },
-    [=](const remote::frames_received& news) {
+    [=](const remote::frames_received& notification) {
       self->state.heard = self->clock().now();
-      if (!self->state.calls.take(news, [](const remoting::command&) {})) end_link(self);
+      if (!self->state.calls.take(notification, [](const remoting::command&) {})) end_link(self);
     },
     [=](look_at_link reminder) {
       if (self->clock().now() - self->state.heard >= silence_limit) return end_link(self);

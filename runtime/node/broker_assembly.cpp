@@ -314,7 +314,7 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
                                         metadata.tables.compacted_topics()},
                      time);
   made.live_ = std::make_shared<live_config>(in_force);
-  made.settings_keeper_ = spawn_settings_keeper(
+  made.settings_actor_ = spawn_settings_actor(
     system, ports.where, {std::move(*stored), ports.metadata, made.live_, ports.on_change});
   made.start(system, store, metadata, ports);
   return made;
@@ -382,7 +382,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.cold_reader = cold_reader_;
   parts.log_source = log_source_;
   parts.counters = counters;
-  parts.settings_keeper = settings_keeper_;
+  parts.settings_actor = settings_actor_;
   parts.live = live;
   parts.lease = lease;
   add_surroundings(ports, parts);
@@ -454,7 +454,7 @@ bool broker_assembly::stop(const end_one& end) {
     for (const auto& reader : readers->all())
       finish(reader, "pull reader");
   finish(log_source_, "log source");
-  finish(settings_keeper_, "settings actor");
+  finish(settings_actor_, "settings actor");
   finish(metadata_store_, "metadata store");
   finish(cold_reader_, "cold reader");
   finish(commit_log_, "commit log");

@@ -15,7 +15,7 @@
 
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
-#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/metadata_store/settings_actor.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/store/store_directory.hpp"
@@ -117,7 +117,7 @@ private:
   broker_handle broker_;
   caf::actor healer_;
   caf::actor cluster_sync_;
-  settings_keeper_handle settings_keeper_;
+  settings_actor_handle settings_actor_;
   std::shared_ptr<live_config> live_;
   /// Consumer groups, and what delivers delayed messages: all that were ever made; the broker's
   /// alone while it lives.

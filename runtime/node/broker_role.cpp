@@ -14,7 +14,7 @@
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/broker_addresses.hpp"
@@ -120,7 +120,7 @@ caf::expected<gateway::access_keeper> start_access_keeper(caf::actor_system& sys
              system_wall_clock()});
   if (!keeper) return keeper;
   caf::scoped_actor self{system};
-  const access_request catch_up{static_cast<std::int32_t>(gateway::keeper_code::catch_up)};
+  const access_request catch_up{static_cast<std::int32_t>(gateway::internal_code::catch_up)};
   self
     ->request(keeper->handle, caf::infinite, catch_up) // each of its steps has a timeout
     .receive([](const access_answer&) {}, [](const caf::error&) {});

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/metadata_store/settings_actor.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
@@ -195,7 +195,7 @@ public:
     std::string problem;
     caf::scoped_actor self{*system_};
     self
-      ->request(caf::actor_cast<settings_keeper_handle>(broker_->front_door()), stop_limit,
+      ->request(caf::actor_cast<settings_actor_handle>(broker_->front_door()), stop_limit,
                 reload_settings{wanted})
       .receive([](const settings_changed&) {},
                [&](const caf::error& why) { problem = sentence(why); });

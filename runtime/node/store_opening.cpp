@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/metadata_store/settings_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"

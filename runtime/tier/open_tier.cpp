@@ -9,7 +9,7 @@ namespace cafmq {
 
 namespace {
 
-caf::expected<std::shared_ptr<backup::backup_location>> backend_of(const broker_config& config,
+caf::expected<std::shared_ptr<backup::object_location>> backend_of(const broker_config& config,
                                                                    tier_use use) {
   const auto& place = config.store.tiered_store_file_path;
   const auto& store_root = config.store.store_path_root_dir;
@@ -22,7 +22,7 @@ caf::expected<std::shared_ptr<backup::backup_location>> backend_of(const broker_
     return backup::s3_location::open(*settings);
   }
   const auto root = std::filesystem::path{place + "/" + own}.lexically_normal();
-  return std::shared_ptr<backup::backup_location>{
+  return std::shared_ptr<backup::object_location>{
     std::make_shared<backup::folder_location>(root.string(), backup::folder_use::tier)};
 }
 

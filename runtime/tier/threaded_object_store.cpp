@@ -110,7 +110,7 @@ constexpr std::size_t tier_writers_max = 4;
 
 } // namespace
 
-threaded_object_store::threaded_object_store(std::shared_ptr<backup::backup_location> backend)
+threaded_object_store::threaded_object_store(std::shared_ptr<backup::object_location> backend)
     : backend_(std::move(backend)), readers_(std::make_shared<pool>(tier_readers_max)),
       writers_(std::make_shared<pool>(tier_writers_max)) {}
 

@@ -3,14 +3,14 @@
 #include <memory>
 
 #include "actors/broker/store/tier/object_store.hpp"
-#include "runtime/backup/backup_location.hpp"
+#include "runtime/backup/object_location.hpp"
 
 namespace cafmq {
 
 /// Runs the calls of a backend on threads, which start on demand. Reads have their own.
 class threaded_object_store : public object_store {
 public:
-  explicit threaded_object_store(std::shared_ptr<backup::backup_location> backend);
+  explicit threaded_object_store(std::shared_ptr<backup::object_location> backend);
   threaded_object_store(const threaded_object_store&) = delete;
   ~threaded_object_store() override;
 
@@ -28,7 +28,7 @@ public:
 private:
   class pool;
 
-  std::shared_ptr<backup::backup_location> backend_;
+  std::shared_ptr<backup::object_location> backend_;
   std::shared_ptr<pool> readers_;
   std::shared_ptr<pool> writers_;
 };

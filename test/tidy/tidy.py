@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 from links import faults_of_links
+from words import faults_of_words, legacy_names
 
 ROOT = Path(__file__).resolve().parents[2]
 LAYERS = ["messages", "config", "actors", "runtime"]  # each may include itself and those before it
@@ -56,6 +57,10 @@ def tracked(*patterns):
 
 def strip_comments(text):
     return re.sub(r"/\*.*?\*/", lambda m: "\n" * m.group().count("\n"), re.sub(r"//[^\n]*", "", text), flags=re.S)
+
+
+def without_text(text):
+    return NOT_CODE.sub(lambda m: "" if m.group().startswith("//") else '""', text)
 
 
 def long_functions(text):
@@ -225,6 +230,8 @@ def mirrored(path):
 
 def main():
     faults = [fault for path in tracked("*.cpp", "*.hpp") for fault in faults_of(path)]
+    sources = {path: without_text((ROOT / path).read_text(encoding="utf-8")) for path in tracked("*.cpp", "*.hpp")}
+    faults += faults_of_words(sources, legacy_names())
     faults += faults_of_invariants()
     faults += faults_of_allowances()
     faults += faults_of_events()

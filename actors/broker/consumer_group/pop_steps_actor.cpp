@@ -57,15 +57,15 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
                        bool is_lite) {
   const auto offset = check_record(dead.records.span()).record.offset;
   const auto delivery = dead.deliveries.front();
-  return_messages letter;
-  letter.group = self->state.parts.group;
-  letter.records = dead.records;
-  letter.failures = delivery - 1; // this delivery is ours
-  letter.delay_level = -1;
-  settle_popped done{letter.group, {{queue, dead.history, dead.since, offset, delivery}}};
+  return_messages return_request;
+  return_request.group = self->state.parts.group;
+  return_request.records = dead.records;
+  return_request.failures = delivery - 1; // this delivery is ours
+  return_request.delay_level = -1;
+  settle_popped done{return_request.group, {{queue, dead.history, dead.since, offset, delivery}}};
   if (is_lite)
     done.lite_parent = is_retry_topic(queue.topic) ? self->state.pops.lite.topic : queue.topic;
-  make_request(self, self->state.parts.host, caf::infinite, std::move(letter))
+  make_request(self, self->state.parts.host, caf::infinite, std::move(return_request))
     .then([=](const send_receipt&) { settle_pops(self, done); },
           [=](const caf::error& why) {
             auto again = done;

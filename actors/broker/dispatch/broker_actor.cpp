@@ -99,7 +99,7 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   broker.duty = make_duty_desk();
   broker.delays = make_delay_desk();
   broker.transactions = make_transaction_desk();
-  broker.drain = make_drain_desk();
+  broker.drain = make_drain_context();
   broker.reads = make_read_table();
   broker.levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{});
   broker.config = std::move(config);

@@ -42,9 +42,9 @@ struct broker_parts {
   broker_settings settings;                ///< for tools: keys of the node that concern its clients
   access_keeper_handle access;             ///< null: nobody is asked who he is
   wall_clock clock;
-  std::string address;                    ///< host:port that clients are told
-  caf::execution_unit* home = nullptr;    ///< where it runs; null: on the scheduler's workers
-  settings_keeper_handle settings_keeper; ///< null: the settings never change
+  std::string address;                  ///< host:port that clients are told
+  caf::execution_unit* home = nullptr;  ///< where it runs; null: on the scheduler's workers
+  settings_actor_handle settings_actor; ///< null: the settings never change
   config_follower live;
   std::shared_ptr<const write_lease> lease{}; ///< null: a master needs none
 

@@ -20,7 +20,7 @@
 
 namespace cafmq::front_door {
 
-struct drain_desk {
+struct drain_context {
   drain_handle actor; ///< null: this broker is not being drained
   drain_status status;
   bool began_here = false; ///< this master has led since before the drain
@@ -35,25 +35,25 @@ bool is_open_for_sends(const state& broker) {
 
 } // namespace
 
-std::shared_ptr<drain_desk> make_drain_desk() { return std::make_shared<drain_desk>(); }
+std::shared_ptr<drain_context> make_drain_context() { return std::make_shared<drain_context>(); }
 
 void tend_drain(pointer self) {
   auto& broker = self->state;
-  auto& desk = *broker.drain;
+  auto& own_drain = *broker.drain;
   const auto& target = broker.config.drain_to;
   const bool is_wanted = !target.empty() && duty_of(broker) == broker_duty::leading;
-  if (desk.actor && (!is_wanted || desk.status.target.value != target)) {
+  if (own_drain.actor && (!is_wanted || own_drain.status.target.value != target)) {
     end_drain(self);
     announce_topics(self);
     update_delivery_mode(self);
   }
-  if (!is_wanted) desk.began_here = duty_of(broker) == broker_duty::leading;
-  if (!is_wanted || desk.actor || !broker.parts.make_drain) return;
-  desk.status = {.phase = drain_phase::preparing, .target = {target}};
-  desk.actor =
+  if (!is_wanted) own_drain.began_here = duty_of(broker) == broker_duty::leading;
+  if (!is_wanted || own_drain.actor || !broker.parts.make_drain) return;
+  own_drain.status = {.phase = drain_phase::preparing, .target = {target}};
+  own_drain.actor =
     broker.parts.make_drain(self->system(), broker.config, caf::actor_cast<drain_host_handle>(self),
                             broker.parts.connector, drain_scope::everything);
-  self->monitor(desk.actor);
+  self->monitor(own_drain.actor);
 }
 
 void end_drain(pointer self) {
@@ -71,12 +71,12 @@ bool bury_drain(pointer self, const caf::actor_addr& who) {
   return true;
 }
 
-void take_progress_of_drain(pointer self, drain_progressed& news) {
+void take_progress_of_drain(pointer self, drain_progressed& notification) {
   auto& broker = self->state;
-  auto& desk = *broker.drain;
-  if (!desk.actor || self->current_sender() != desk.actor.address()) return;
-  const auto before = std::exchange(desk.status, std::move(news.status));
-  if (desk.status.phase == before.phase) return;
+  auto& own_drain = *broker.drain;
+  if (!own_drain.actor || self->current_sender() != own_drain.actor.address()) return;
+  const auto before = std::exchange(own_drain.status, std::move(notification.status));
+  if (own_drain.status.phase == before.phase) return;
   announce_topics(self);
   update_delivery_mode(self);
 }
@@ -92,9 +92,9 @@ bool is_drained_of(const state& broker, const topic_name& topic) {
 }
 
 bool may_have_moved_timers(const state& broker) {
-  const auto& desk = *broker.drain;
+  const auto& own_drain = *broker.drain;
   return !broker.config.drain_to.empty()
-         && (!desk.began_here || desk.status.phase == drain_phase::closed);
+         && (!own_drain.began_here || own_drain.status.phase == drain_phase::closed);
 }
 
 caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {

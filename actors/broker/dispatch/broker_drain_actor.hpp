@@ -4,13 +4,13 @@
 
 namespace cafmq::front_door {
 
-std::shared_ptr<drain_desk> make_drain_desk();
+std::shared_ptr<drain_context> make_drain_context();
 
 /// A master with `drainTo` has an actor that drains it.
 void tend_drain(pointer self);
 void end_drain(pointer self);
 bool bury_drain(pointer self, const caf::actor_addr& who);
-void take_progress_of_drain(pointer self, drain_progressed& news);
+void take_progress_of_drain(pointer self, drain_progressed& notification);
 /// brokerPermission as the routes show it: a drain leaves the write routes before it closes.
 std::int32_t routed_permission(const state& broker);
 /// Whether a drain has left nothing of this topic here.

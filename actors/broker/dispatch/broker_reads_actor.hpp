@@ -16,7 +16,7 @@ caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& r
 caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& request);
 caf::result<read_granted> grant_read(pointer self, const get_read_grant& request);
 
-void take_skipped(pointer self, const group_skipped& news);
+void take_skipped(pointer self, const group_skipped& notification);
 
 /// Starts it if there is none. The groups that the broker does not know share one.
 group_reader_handle reader_of(pointer self, const group_name& group);

@@ -42,9 +42,9 @@ void obey_settings(pointer self, const std::function<void()>& then) {
 }
 
 template <class Request>
-caf::result<settings_changed> ask_settings_keeper(pointer self, const Request& wanted,
-                                                  const change_settings& named) {
-  const auto& keeper = self->state.parts.settings_keeper;
+caf::result<settings_changed> ask_settings_actor(pointer self, const Request& wanted,
+                                                 const change_settings& named) {
+  const auto& keeper = self->state.parts.settings_actor;
   if (!keeper) return make_error(errc::not_supported, "the settings of this broker are fixed");
   auto promise = self->make_response_promise<settings_changed>();
   make_request(self, keeper, caf::infinite, wanted)
@@ -101,23 +101,23 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
   const auto complete = with_delete_grant(self->state, wanted);
-  return ask_settings_keeper(self, complete, complete);
+  return ask_settings_actor(self, complete, complete);
 }
 
 caf::result<settings_changed> take_settings(pointer self, const reload_settings& wanted) {
-  return ask_settings_keeper(self, wanted, {});
+  return ask_settings_actor(self, wanted, {});
 }
 
 void apply_learned_settings(pointer self, const std::function<void()>& then) {
   auto& broker = self->state;
   const auto learned = std::exchange(broker.learned_settings, {});
-  if (!broker.parts.settings_keeper) return then();
+  if (!broker.parts.settings_actor) return then();
   // Also without any, so that `then` follows those that are being stored.
   change_settings wanted;
   for (const auto& [key, value] : learned)
     if (is_shared_key(key))
       value ? wanted.assignments.push_back(key + "=" + *value) : wanted.resets.push_back(key);
-  make_request(self, broker.parts.settings_keeper, caf::infinite, std::move(wanted))
+  make_request(self, broker.parts.settings_actor, caf::infinite, std::move(wanted))
     .then([=](const settings_changed&) { obey_settings(self, then); },
           [=](const caf::error& why) {
             log::warn("settings-not-applied",
@@ -135,7 +135,7 @@ void tend_settings(pointer self) {
 void share_settings(pointer self, const change_settings& wanted, const confirmation& then) {
   auto& broker = self->state;
   // Settings that could not be stored here must not be taken back from the others.
-  if (check_duty(broker, service::writing) || !broker.parts.settings_keeper
+  if (check_duty(broker, service::writing) || !broker.parts.settings_actor
       || !broker.learned_settings.empty())
     return then({});
   const auto append = [=](shared_settings& now) {
@@ -146,7 +146,7 @@ void share_settings(pointer self, const change_settings& wanted, const confirmat
     make_request(self, history_of(self->state), caf::infinite, save_shared_settings{now})
       .then(confirm, confirm);
   };
-  make_request(self, broker.parts.settings_keeper, caf::infinite,
+  make_request(self, broker.parts.settings_actor, caf::infinite,
                get_shared_settings{broker.shared_settings, wanted})
     .then(append, then);
 }

@@ -71,7 +71,7 @@ struct route_desk;
 struct duty_desk;
 struct delay_desk;
 struct transaction_desk;
-struct drain_desk;
+struct drain_context;
 struct definitions_cache;
 struct read_table;
 
@@ -99,7 +99,7 @@ struct state {
   std::shared_ptr<duty_desk> duty;
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
-  std::shared_ptr<drain_desk> drain;
+  std::shared_ptr<drain_context> drain;
   std::shared_ptr<read_table> reads;
   std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
 

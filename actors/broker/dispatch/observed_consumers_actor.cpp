@@ -98,12 +98,12 @@ void save_filters(pointer self, const group_name& group) {
   store_observed(self, group, observed);
 }
 
-void take_skipped(pointer self, const group_skipped& news) {
-  const auto* known = settings_of(self->state, news.group);
+void take_skipped(pointer self, const group_skipped& notification) {
+  const auto* known = settings_of(self->state, notification.group);
   if (known == nullptr || check_duty(self->state, service::writing)) return;
   auto observed = known->observed;
-  add_skipped(observed.skipped, news.ranges);
-  if (observed != known->observed) store_observed(self, news.group, observed);
+  add_skipped(observed.skipped, notification.ranges);
+  if (observed != known->observed) store_observed(self, notification.group, observed);
 }
 
 } // namespace cafmq::front_door

@@ -27,7 +27,7 @@ struct get_shared_settings {
   change_settings wanted;
 };
 
-using settings_keeper_handle =
+using settings_actor_handle =
   typed_handle<settings_changed(change_settings), settings_changed(reload_settings),
                shared_settings(get_shared_settings)>;
 

@@ -61,7 +61,7 @@ struct source_state {
   std::map<std::string, learner> learners; ///< by address
   std::uint64_t handshakes = 0;
   bool is_looking = false;
-  time_point last_news{};
+  time_point last_activity_at{};
 };
 
 using inbox = typed_handle<learner_response(learner_request), void(look_at_log)>;
@@ -118,7 +118,7 @@ void read_next(pointer self, const std::string& address, learner& to, log_positi
     wanted.bytes_max, 1,
     std::min<std::int64_t>(limit - to.sent, self->state.config.ha_transfer_batch_size)));
   to.is_reading = true;
-  self->state.last_news = self->clock().now();
+  self->state.last_activity_at = self->clock().now();
   const auto go_on = [=, handshake = to.handshake](caf::expected<log_piece> piece) {
     auto& state = self->state;
     const auto found = state.learners.find(address);
@@ -159,7 +159,7 @@ void look(pointer self) {
   for (const auto& address : addresses)
     serve(self, address);
   state.is_looking = !state.learners.empty();
-  const bool is_busy = self->clock().now() - state.last_news < std::chrono::seconds{1};
+  const bool is_busy = self->clock().now() - state.last_activity_at < std::chrono::seconds{1};
   if (state.is_looking)
     self->delayed_send(self, is_busy ? busy_interval : idle_interval, look_at_log{});
 }

@@ -128,21 +128,24 @@ void explain_waiting(const coordinator_state& state, site_replica& own) {
 
 void report(pointer self) {
   auto& state = self->state;
-  report_site news{own_entry(state)};
-  const bool is_empty = waits_for_copy(state, news.own);
-  if (is_empty) explain_waiting(state, news.own);
+  report_site notification{own_entry(state)};
+  const bool is_empty = waits_for_copy(state, notification.own);
+  if (is_empty) explain_waiting(state, notification.own);
   const bool waits = is_empty && state.directory->has_asked_all();
-  if (!std::exchange(state.was_wiped, waits) && waits) log::warn("site-empty", news.own.problem);
+  if (!std::exchange(state.was_wiped, waits) && waits)
+    log::warn("site-empty", notification.own.problem);
   for (auto one : sites_of(state).other) {
-    if (one.broker != news.own.broker) continue;
-    if (news.own.is_master && !one.role.is_active && (one.lag_bytes < 0 || !is_running(one)))
-      one.lag_bytes = std::max<std::int64_t>(0, news.own.log_end - one.log_end);
-    if (!news.own.role.is_active && news.own.lag_bytes < 0 && one.is_master)
-      news.own.lag_bytes = std::max<std::int64_t>(0, one.log_end - news.own.log_end);
-    news.others.push_back(std::move(one));
+    if (one.broker != notification.own.broker) continue;
+    if (notification.own.is_master && !one.role.is_active
+        && (one.lag_bytes < 0 || !is_running(one)))
+      one.lag_bytes = std::max<std::int64_t>(0, notification.own.log_end - one.log_end);
+    if (!notification.own.role.is_active && notification.own.lag_bytes < 0 && one.is_master)
+      notification.own.lag_bytes =
+        std::max<std::int64_t>(0, one.log_end - notification.own.log_end);
+    notification.others.push_back(std::move(one));
   }
-  if (!state.role.is_active) news.active_name_server = state.directory->ready_name_server();
-  auto learners = state.role.is_active ? news.others : std::vector{news.own};
+  if (!state.role.is_active) notification.active_name_server = state.directory->ready_name_server();
+  auto learners = state.role.is_active ? notification.others : std::vector{notification.own};
   std::erase_if(learners, [](const site_replica& one) { return one.role.is_active; });
   auto& counters = *state.parts.duty.counters;
   // A former master keeps its segments until it knows which of them the new site lacks.
@@ -151,14 +154,15 @@ void report(pointer self) {
                            : state.learner && state.learner->has_followed() ? -1
                                                                             : 0;
   counters.learners.post(std::make_shared<const std::vector<site_replica>>(std::move(learners)));
-  if (state.learner) add_store_problems(counters.log.last().store, news.own);
+  if (state.learner) add_store_problems(counters.log.last().store, notification.own);
   if (state.learner && state.config.has_other_site() && state.learner->has_unmerged_users())
-    add_store_problem(news.own, "it has changes of users that the active site lacks; as an "
-                                "operator, merge them with cafmq store truncated STORE --resend");
+    add_store_problem(notification.own,
+                      "it has changes of users that the active site lacks; as an "
+                      "operator, merge them with cafmq store truncated STORE --resend");
   if (!state.role.is_active)
     for (const auto& broker : state.directory->uncopied_names())
-      news.others.push_back(name_placeholder(broker));
-  state.directory->poll(news);
+      notification.others.push_back(name_placeholder(broker));
+  state.directory->poll(notification);
 }
 
 // -- roles ----------------------------------------------------------------------------------------
@@ -408,12 +412,12 @@ caf::result<replication_status> describe(pointer self) {
   return result;
 }
 
-void take_news(pointer self, const follow_news& news) {
+void take_follower_event(pointer self, const follow_news& notification) {
   auto& duty = self->state.parts.duty;
-  if (news.state == follow_state::refused)
+  if (notification.state == follow_state::refused)
     log::warn("slave-cannot-follow", "this learner is not replicating from the master at ",
-              log::as{"address", news.address}, ": ", news.problem);
-  if (news.state != follow_state::following) return;
+              log::as{"address", notification.address}, ": ", notification.problem);
+  if (notification.state != follow_state::following) return;
   duty.identity.lacks_messages = duty.identity.is_replaced = false;
   self->send(duty.metadata_store, log_completed{});
 }
@@ -466,7 +470,7 @@ inbox::behavior_type site_coordinator_actor(pointer self, const broker_config& c
     [](const copies_changed&) {},
     [](const reign_changed&) {}, // controllers know only `active`
     [](const hand_over&) {},
-    [=](const follow_news& news) { take_news(self, news); },
+    [=](const follow_news& notification) { take_follower_event(self, notification); },
     [=](const get_replication_status&) { return describe(self); },
     [=](const move_site& order) { return obey(self, order); },
     [=](const keep_duty&) { run_round(self); },

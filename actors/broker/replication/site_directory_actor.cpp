@@ -17,8 +17,8 @@ constexpr std::chrono::seconds redial_pause{1};
 } // namespace
 
 site_directory::site_directory(caf::scheduled_actor* self, const site& own, const site& other,
-                               std::function<void()> on_news)
-    : self_(self), on_news_(std::move(on_news)) {
+                               std::function<void()> on_site_response)
+    : self_(self), on_site_response_(std::move(on_site_response)) {
   for (const auto* one : {&own, &other})
     for (const auto& address : one->name_servers)
       servers_.push_back({address, one == &own, one->connector});
@@ -32,7 +32,7 @@ void site_directory::fail(std::size_t index, const caf::error& why) {
     one.next_dial = self_->clock().now() + redial_pause;
   one.is_asked = false;
   one.failure = sentence(why);
-  on_news_();
+  on_site_response_();
 }
 
 void site_directory::ask(std::size_t index, const report_site& report) {
@@ -42,7 +42,7 @@ void site_directory::ask(std::size_t index, const report_site& report) {
     one.listing = std::move(listing);
     one.heard = self_->clock().now();
     one.failure.clear();
-    on_news_();
+    on_site_response_();
   };
   const auto failed = [=, this](const caf::error& why) { fail(index, why); };
   if (const auto& to = servers_[index]; to.is_own)

@@ -23,9 +23,9 @@ public:
     std::vector<std::string> name_servers;
   };
 
-  /// `on_news` is called after each response.
+  /// `on_site_response` is called after each response.
   site_directory(caf::scheduled_actor* self, const site& own, const site& other,
-                 std::function<void()> on_news);
+                 std::function<void()> on_site_response);
 
   /// Reports to the own name servers, and asks the others. One that owes a response is left out.
   void poll(const report_site& report);
@@ -65,7 +65,7 @@ private:
 
   caf::scheduled_actor* self_;
   std::vector<server> servers_;
-  std::function<void()> on_news_;
+  std::function<void()> on_site_response_;
 };
 
 } // namespace cafmq

@@ -249,8 +249,8 @@ apache_inbox::behavior_type apache_name_server(apache_pointer self, const line_m
       ask_apache_cluster(self, responder(promise));
       return promise;
     },
-    [=](const frames_received& news) {
-      if (!self->state.calls.take(news, [](const command&) {})) self->quit();
+    [=](const frames_received& notification) {
+      if (!self->state.calls.take(notification, [](const command&) {})) self->quit();
     },
     [=](poll_apache) { poll_apache_routes(self); },
   };

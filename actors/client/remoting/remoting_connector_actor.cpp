@@ -42,9 +42,9 @@ name_server_link add_name_server(connector_pointer self, const line_maker& line)
   return {proxy};
 }
 
-void tell_name_servers(connector_pointer self, const broker_connection_changed& news) {
+void tell_name_servers(connector_pointer self, const broker_connection_changed& notification) {
   for (const auto& [id, proxy] : self->state.name_servers)
-    self->send(caf::actor_cast<connection_listener>(proxy), news);
+    self->send(caf::actor_cast<connection_listener>(proxy), notification);
 }
 
 broker_link add_broker(connector_pointer self, const std::string& address, const line_maker& line) {

@@ -133,10 +133,10 @@ bool name_server_choice::take_down(const caf::actor_addr& who) {
   return true;
 }
 
-void name_server_choice::take_status(const name_server_status& news) {
+void name_server_choice::take_status(const name_server_status& notification) {
   const bool is_current =
     server_ && self_->current_sender() == caf::actor_cast<caf::strong_actor_ptr>(server_);
-  if (is_current && addresses_.size() > 1 && !news.obstacle.empty()) try_another();
+  if (is_current && addresses_.size() > 1 && !notification.obstacle.empty()) try_another();
 }
 
 void name_server_choice::tick() {

@@ -37,7 +37,7 @@ public:
   /// False: it is not the current name server.
   bool take_down(const caf::actor_addr& who);
   /// A name server has said that it has ceased, or begun, to be ready.
-  void take_status(const name_server_status& news);
+  void take_status(const name_server_status& notification);
 
   bool have_all_failed() const { return failures_ >= addresses_.size(); }
   /// True: `why` refuses this client, and is remembered until a name server serves it.

@@ -228,9 +228,11 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](upkeep_due) { keep_up(self); },
     [=](const settings_due& due) { repeat_settings(self, due); },
     [=](relay_due) { self->state.relay->wake(); },
-    [=](const topic_route_changed& news) { self->state.relay->take_route(news.route); },
-    [=](const readiness_changed& news) { take_readiness(self, news); },
-    [=](const member_replaced& news) { note_replacement(self, news); },
+    [=](const topic_route_changed& notification) {
+      self->state.relay->take_route(notification.route);
+    },
+    [=](const readiness_changed& notification) { take_readiness(self, notification); },
+    [=](const member_replaced& notification) { note_replacement(self, notification); },
     [=](const check_transactions& check) { pass_check(self, check); },
     [=](const forwarded_call& what) { take_forwarded(self, what); },
     [=](const forwarded_output& what) { take_forwarded(self, what); },

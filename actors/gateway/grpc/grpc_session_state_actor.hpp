@@ -241,7 +241,7 @@ relay_request request_for(pointer self, const call& to, topic_name topic, replic
 // Health.
 bool is_health_call(const call_headers& headers);
 void take_health_call(pointer self, const call_event& event);
-void take_readiness(pointer self, const readiness_changed& news);
+void take_readiness(pointer self, const readiness_changed& notification);
 void begin_stopping(pointer self);
 /// Fails all calls and closes the connection. Pre: the name server is not ready.
 void release_client(pointer self);
@@ -301,7 +301,7 @@ void forget_telemetry(member& who);
 /// The route has changed, so its brokers may not know the members.
 void join_again(pointer self, const topic_name& topic);
 void forget_silent_members(pointer self);
-void note_replacement(pointer self, const member_replaced& news);
+void note_replacement(pointer self, const member_replaced& notification);
 /// For what the session does in the name of a member.
 call own_call(pointer self, const member_key& key, const member& who);
 

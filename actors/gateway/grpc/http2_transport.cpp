@@ -32,11 +32,11 @@ std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
 
 std::string percent_encoded(std::string_view text) {
   std::string result;
-  for (const char letter : text.substr(0, reason_bytes_max))
-    if (letter >= ' ' && letter <= '~' && letter != '%')
-      result += letter;
+  for (const char one_char : text.substr(0, reason_bytes_max))
+    if (one_char >= ' ' && one_char <= '~' && one_char != '%')
+      result += one_char;
     else
-      result += "%" + hex_digits({&letter, 1});
+      result += "%" + hex_digits({&one_char, 1});
   return result;
 }
 

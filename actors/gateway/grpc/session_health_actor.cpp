@@ -93,11 +93,11 @@ void take_health_call(pointer self, const call_event& event) {
 
 void begin_stopping(pointer self) { wind_down(self, "the server is stopping"); }
 
-void take_readiness(pointer self, const readiness_changed& news) {
+void take_readiness(pointer self, const readiness_changed& notification) {
   auto& session = self->state;
-  session.obstacle = news.obstacle;
+  session.obstacle = notification.obstacle;
   report_health(self);
-  if (!news.obstacle.empty() && session.has_client_calls) release_client(self);
+  if (!notification.obstacle.empty() && session.has_client_calls) release_client(self);
 }
 
 /// Open calls would wait for a master until their deadlines.

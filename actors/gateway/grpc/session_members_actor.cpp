@@ -478,10 +478,10 @@ void join_again(pointer self, const topic_name& topic) {
       join(self, own_call(self, key, known), key, {topic}, [](const caf::error&) {});
 }
 
-void note_replacement(pointer self, const member_replaced& news) {
+void note_replacement(pointer self, const member_replaced& notification) {
   for (auto& [key, known] : self->state.members)
-    if (key.is_producer() || key.group == news.group)
-      known.replaced.emplace(news.broker, news.group);
+    if (key.is_producer() || key.group == notification.group)
+      known.replaced.emplace(notification.broker, notification.group);
 }
 
 void forget_silent_members(pointer self) {

@@ -14,7 +14,7 @@
 #include "actors/gateway/remoting/session_input.hpp"
 #include "actors/rules/client_cut_off.hpp"
 #include "actors/rules/subscription_expression.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/record.hpp"

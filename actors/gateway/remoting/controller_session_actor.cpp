@@ -83,9 +83,9 @@ void show_sync_state(pointer self, const remoting::command& request, const answe
 }
 
 void promote(pointer self, const answer_slip& to, const audit::origin& from,
-             const promote_member& wish, const std::string& body) {
-  const auto entry = std::make_shared<audit::pending_change>(from, change_text(wish));
-  ask(self, wish)
+             const promote_member& requested_change, const std::string& body) {
+  const auto entry = std::make_shared<audit::pending_change>(from, change_text(requested_change));
+  ask(self, requested_change)
     .then(
       [=](const reign& elected) {
         entry->finish({});
@@ -100,14 +100,15 @@ void promote(pointer self, const answer_slip& to, const audit::origin& from,
 /// It is a planned switchover, which needs the master anyway.
 void elect(pointer self, const remoting::command& request, const answer_slip& to) {
   remoting::request_fields fields{request};
-  const promote_member wish{{std::string{fields.text("brokerName")}}, fields.number("brokerId")};
+  const promote_member requested_change{{std::string{fields.text("brokerName")}},
+                                        fields.number("brokerId")};
   const std::string cluster{fields.text_or("clusterName", {})};
   const auto refuse = refusal_of(self, to);
   if (fields.problem()) return refuse(fields.problem());
   const delegated_authorization check{request, self->state.parts.place, {}};
   const auto ask_master = [=](const broker_replicas& broker) {
     const auto go_on = [=](const audit::origin& from) {
-      promote(self, to, from, wish, remoting::member_group_body(cluster, broker));
+      promote(self, to, from, requested_change, remoting::member_group_body(cluster, broker));
     };
     make_request(self, self->state.parts.connector, request_limit,
                  connect_broker{broker.reign.address})
@@ -118,9 +119,10 @@ void elect(pointer self, const remoting::command& request, const answer_slip& to
     .then(
       [=](const replica_listing& all) {
         for (const auto& one : all.brokers)
-          if (one.reign.broker == wish.broker) return ask_master(one);
-        refuse(make_error(errc::broker_not_exist, "the controllers do not know broker "
-                                                    + audit::bounded(wish.broker.value)));
+          if (one.reign.broker == requested_change.broker) return ask_master(one);
+        refuse(
+          make_error(errc::broker_not_exist, "the controllers do not know broker "
+                                               + audit::bounded(requested_change.broker.value)));
       },
       refuse);
 }

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "actors/gateway/session_facts.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 

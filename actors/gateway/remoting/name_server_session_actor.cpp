@@ -17,7 +17,7 @@
 #include "actors/gateway/remoting/session_output.hpp"
 #include "actors/gateway/session_facts.hpp"
 #include "actors/rules/change_text.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"

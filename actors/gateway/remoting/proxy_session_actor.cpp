@@ -398,8 +398,9 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
     [=](const forward_request& forwarded) { take_forwarded(self, forwarded); },
     [=](const tunnel_output& output) { take_output(self, output); },
     [=](const topic_route_changed&) { ask_directory(self); },
-    [=](const readiness_changed& news) {
-      if (!news.obstacle.empty()) self->quit(client_cut_off()); // it connects to another proxy
+    [=](const readiness_changed& notification) {
+      if (!notification.obstacle.empty())
+        self->quit(client_cut_off()); // it connects to another proxy
     },
     [=](proxy_due) {
       if (self->clock().now() < self->state.reminder) return;

@@ -23,7 +23,7 @@ constexpr std::chrono::seconds overdue_time{5};
 constexpr std::chrono::seconds directory_period{30};
 constexpr std::size_t polled_per_used_broker = 4;
 constexpr std::chrono::milliseconds directory_period_while_holding{100};
-constexpr std::size_t open_questions_max = 64;
+constexpr std::size_t relayed_requests_max = 64;
 
 /// Clients try another broker after this code, and CafMQ's read the exact error from it.
 remoting::answer unavailable(const caf::error& why) {
@@ -136,7 +136,7 @@ void proxy_table::dispatch(request_id id) {
 
 void proxy_table::take_reply(const remoting::command& reply, const remoting::answer_slip& to) {
   effects_.output.settled_bytes += to.request_bytes;
-  const auto asked = questions_.extract(reply.opaque);
+  const auto asked = relayed_requests_.extract(reply.opaque);
   if (asked.empty() || link_of(asked.mapped().tunnel) == nullptr) return;
   remoting::append_answer(frames_for(asked.mapped().tunnel, false),
                           {reply.format, asked.mapped().opaque},
@@ -388,10 +388,11 @@ void proxy_table::pass_to_client(tunnel_id tunnel, const remoting::command& requ
     frames.insert(frames.end(), request.frame.begin(), request.frame.end());
     return;
   }
-  if (questions_.size() == open_questions_max) questions_.erase(std::prev(questions_.end()));
-  questions_[--last_question_] = {tunnel, request.opaque};
+  if (relayed_requests_.size() == relayed_requests_max)
+    relayed_requests_.erase(std::prev(relayed_requests_.end()));
+  relayed_requests_[--last_relayed_] = {tunnel, request.opaque};
   remoting::append_request(frames, request.format,
-                           static_cast<remoting::request_code>(request.code), last_question_, 0,
+                           static_cast<remoting::request_code>(request.code), last_relayed_, 0,
                            copied_fields(request), request.body);
 }
 

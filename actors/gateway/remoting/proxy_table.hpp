@@ -162,8 +162,8 @@ private:
   std::string heartbeat_; ///< the body of the last one
   std::optional<time_point> heartbeat_accepted_;
 
-  std::map<std::int32_t, question> questions_; ///< by the opaque that the client got
-  std::int32_t last_question_ = 0;
+  std::map<std::int32_t, question> relayed_requests_; ///< by the opaque that the client got
+  std::int32_t last_relayed_ = 0;
 
   time_point links_due_ = time_point::max();
   time_point directory_due_ = time_point::max();

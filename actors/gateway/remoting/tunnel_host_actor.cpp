@@ -172,15 +172,15 @@ void close_tunnels(host_pointer self) {
     self->send(tunnel, close_tunnel{});
 }
 
-void take_role(host_pointer self, const role_changed& news) {
+void take_role(host_pointer self, const role_changed& notification) {
   auto& host = self->state;
-  const bool has_served = serves_groups(std::exchange(host.now, news).role);
-  if (!serves_groups(news.role)) {
+  const bool has_served = serves_groups(std::exchange(host.now, notification).role);
+  if (!serves_groups(notification.role)) {
     close_tunnels(self);
     if (has_served) host.handed_over = self->clock().now();
   }
   if (host.parts.forwarding)
-    host.parts.forwarding->is_following = news.role == broker_duty::following;
+    host.parts.forwarding->is_following = notification.role == broker_duty::following;
   for (const auto& [id, forwarder] : host.forwarders)
     self->send(forwarder, topic_route_changed{});
 }
@@ -299,7 +299,7 @@ host_inbox::behavior_type tunnel_host(host_pointer self, tunnel_host_parts parts
   return {
     [=](const open_tunnel& request) { return accept_tunnel(self, request); },
     [=](const access_request& request) { return serve_about_clients(self, request); },
-    [=](const role_changed& news) { take_role(self, news); },
+    [=](const role_changed& notification) { take_role(self, notification); },
     [=](const get_cluster_info&) { return find_directory(self); },
     [=](const subscribe_routes&) { add_forwarder(self); },
     [=](const find_registered_broker& at) { return find_master(self, at.address); },

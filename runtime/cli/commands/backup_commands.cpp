@@ -57,7 +57,7 @@ T checked(caf::expected<T> outcome, const std::string& context = {}) {
                        context + printable_line(sentence(outcome.error())));
 }
 
-std::shared_ptr<backup::backup_location> open_location(const backup_options& options) {
+std::shared_ptr<backup::object_location> open_location(const backup_options& options) {
   if (options.location.empty()) throw command_failed(exit_code::wrong_use, "LOCATION is empty");
   if (options.location.find("://") == std::string::npos)
     return std::make_shared<backup::folder_location>(options.location);

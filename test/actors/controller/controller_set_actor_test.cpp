@@ -84,8 +84,8 @@ struct set_stage : simulation::simulated_cluster {
     return reigns.front();
   }
 
-  errc refusal(const std::string& asked, const change_controllers& wish) {
-    const auto done = system.await<controller_set>(controller(asked), wish, 10s);
+  errc refusal(const std::string& asked, const change_controllers& requested_change) {
+    const auto done = system.await<controller_set>(controller(asked), requested_change, 10s);
     return done ? errc::none : code_of(done.error());
   }
   /// Then more time passes than the master's lease lasts.
@@ -167,10 +167,11 @@ TEST_CASE_FIXTURE(set_stage, "controller set: a refused change changes nothing")
   const auto follower = followers().front();
   start_joining("c4");
   kill("c4");
-  for (const auto& wish : {change_controllers{0, addresses(known)}, change_controllers{1, present},
-                           change_controllers{0, {}}, change_controllers{0, {"no port"}},
-                           change_controllers{0, {present[0], present[0]}}})
-    CHECK(refusal(leader(), wish) == errc::invalid_parameter);
+  for (const auto& requested_change :
+       {change_controllers{0, addresses(known)}, change_controllers{1, present},
+        change_controllers{0, {}}, change_controllers{0, {"no port"}},
+        change_controllers{0, {present[0], present[0]}}})
+    CHECK(refusal(leader(), requested_change) == errc::invalid_parameter);
   CHECK(refusal(follower, {0, present}) == errc::is_slave);
   check_set(members, 0);
   CHECK(agreed() == first);

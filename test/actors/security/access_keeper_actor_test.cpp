@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
-#include "actors/security/keeper_requests.hpp"
-#include "actors/security/keeper_stage.hpp"
+#include "actors/security/access_replicas.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/security/shared_rules.hpp"
 
 namespace access_keeper_actor_test {
@@ -15,7 +15,7 @@ namespace {
 constexpr std::int32_t create = 3'001, update = 3'002, erase = 3'003;
 constexpr const char* password = R"({"password":"p"})";
 
-struct two_replicas : test::keeper_stage {
+struct two_replicas : test::access_replicas {
   two_replicas() {
     in_sync = {1, 2};
     start(1);

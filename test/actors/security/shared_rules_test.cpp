@@ -2,7 +2,7 @@
 #include <random>
 
 #include "actors/gateway/leased_rules.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/errors.hpp"
 

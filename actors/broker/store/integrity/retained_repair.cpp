@@ -92,8 +92,8 @@ std::int64_t verify_retained(const store_contents& contents, log_position begin,
   return bytes;
 }
 
-caf::expected<log_position> heal_retained(const store_contents& contents, log_position at,
-                                          std::span<const std::uint8_t> record) {
+caf::expected<log_position> restore_retained_record(const store_contents& contents, log_position at,
+                                                    std::span<const std::uint8_t> record) {
   const auto retained = contents.sealed.retained.snapshot();
   const auto holder = std::ranges::upper_bound(retained->files(), at, {}, &retained_file::end);
   const auto unknown = make_error(errc::message_not_found, "no corruption is known at log position "

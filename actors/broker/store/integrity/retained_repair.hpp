@@ -24,7 +24,7 @@ std::vector<std::string> repair_retained_indexes(const store_contents& contents)
 std::int64_t verify_retained(const store_contents& contents, log_position begin, log_position end);
 
 /// As `heal`, for one retained record.
-caf::expected<log_position> heal_retained(const store_contents& contents, log_position at,
-                                          std::span<const std::uint8_t> record);
+caf::expected<log_position> restore_retained_record(const store_contents& contents, log_position at,
+                                                    std::span<const std::uint8_t> record);
 
 } // namespace cafmq

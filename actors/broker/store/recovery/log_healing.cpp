@@ -144,7 +144,7 @@ caf::expected<void> correct_unit(store_contents& contents, const record_view& re
 
 caf::expected<log_position> heal(store_contents& contents, log_position at,
                                  std::span<const std::uint8_t> records) {
-  if (at < contents.log.begin()) return heal_retained(contents, at, records);
+  if (at < contents.log.begin()) return restore_retained_record(contents, at, records);
   const bool is_blank = is_blank_of(contents, records, at);
   const log_gap part{at, at + (is_blank ? check_record(records).size : std::ssize(records))};
   const auto known = contents.damage.all();

@@ -108,14 +108,14 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
 } // namespace
 
 std::vector<verdict> judge(const story& of, const chronicle& run) {
-  auto verdicts = lane_parents(of).empty() ? judge_groups(of, run) : judge_with_lanes(of, run);
+  auto verdicts = lane_parents(of).empty() ? group_verdicts(of, run) : verdicts_with_lanes(of, run);
   for (const auto& one : model_verdicts(of, run))
     verdicts.push_back(one.is_kept && one.inputs == 0 ? unchecked(one, "the run had no such case")
                                                       : one);
   return verdicts;
 }
 
-std::vector<verdict> judge_groups(const story& of, const chronicle& run) {
+std::vector<verdict> group_verdicts(const story& of, const chronicle& run) {
   const evidence seen{of, run};
   auto verdicts = general_verdicts(seen);
   const auto add = [&](std::vector<verdict> more) {

@@ -91,8 +91,8 @@ std::map<std::string, std::string> lane_parents(const story& of) {
   return result;
 }
 
-std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run) {
-  auto verdicts = judge_groups(with_lanes_merged(of), run);
+std::vector<verdict> verdicts_with_lanes(const story& of, const chronicle& run) {
+  auto verdicts = group_verdicts(with_lanes_merged(of), run);
   const evidence apart{of, run};
   for (const auto& own :
        {queues_are_consumed_in_order(apart), no_queue_has_two_owners(apart),

@@ -10,8 +10,8 @@ namespace cafmq::scenario {
 std::map<std::string, std::string> lane_parents(const story& of);
 
 /// The verdicts of a scenario without lanes, and without those of the read model.
-std::vector<verdict> judge_groups(const story& of, const chronicle& run);
+std::vector<verdict> group_verdicts(const story& of, const chronicle& run);
 /// A group and its lanes count as one group, except that each owns the queues for itself.
-std::vector<verdict> judge_with_lanes(const story& of, const chronicle& run);
+std::vector<verdict> verdicts_with_lanes(const story& of, const chronicle& run);
 
 } // namespace cafmq::scenario

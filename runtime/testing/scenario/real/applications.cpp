@@ -178,7 +178,7 @@ void applications::finish(std::chrono::milliseconds limit) {
   stop(true);
 }
 
-verdict applications::judge_exit(const application_role& application) {
+verdict applications::exit_verdict(const application_role& application) {
   const auto code = cluster_.processes().own_exit_code(application.name).value_or(0);
   verdict result{.promise = application.name + " does not exit with an error",
                  .is_kept = code == 0,
@@ -226,7 +226,7 @@ std::vector<verdict> applications::judge(chronicle& run) {
        .who = group,
        .inputs = 1});
   for (const auto& one : scenario_.applications) {
-    verdicts.push_back(judge_exit(one));
+    verdicts.push_back(exit_verdict(one));
     run.outputs.push_back({one.name, cluster_.processes().last_output(one.name, output_bytes_max)});
     if (one.check.empty()) continue;
     write_private_file(acknowledged_file(cluster_), acknowledged_lines(scenario_, run, one.topic));

@@ -37,7 +37,7 @@ private:
   void stop(bool with_consumers);
   std::string missing_member(const application_role& application);
   std::string measure(const std::string& group, group_progress& progress);
-  verdict judge_exit(const application_role& application);
+  verdict exit_verdict(const application_role& application);
   verdict run_check(const application_role& application);
 
   const story& scenario_;

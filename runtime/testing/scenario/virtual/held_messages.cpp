@@ -48,21 +48,22 @@ void read_queue(simulation::deterministic_system& system, const broker_handle& b
 }
 
 /// The group's offset in its dead-letter topic says how far they were resent.
-std::vector<held_message> unsent_letters(simulation::deterministic_system& system,
-                                         const broker_handle& broker, const group_name& group) {
-  std::vector<held_message> letters;
+std::vector<held_message> unsent_dead_letters(simulation::deterministic_system& system,
+                                              const broker_handle& broker,
+                                              const group_name& group) {
+  std::vector<held_message> unsent_ones;
   const auto topic = dead_letter_topic_of(group);
   const auto stats = system.await<topic_stats>(broker, get_topic_stats{topic}, operator_limit);
-  if (!stats) return letters;
+  if (!stats) return unsent_ones;
   for (const auto& [id, bounds] : stats->queues) {
     const local_queue queue{topic, id};
     const auto resent =
       system.await<committed_offsets>(broker, fetch_offsets{group, {queue}}, operator_limit);
     if (!resent) continue;
     const auto from = resent->positions.empty() ? bounds.min : resent->positions.front().offset;
-    read_queue(system, broker, queue, std::max(from, bounds.min), letters);
+    read_queue(system, broker, queue, std::max(from, bounds.min), unsent_ones);
   }
-  return letters;
+  return unsent_ones;
 }
 
 std::vector<std::string> names_of(const std::vector<held_message>& messages) {
@@ -77,18 +78,18 @@ std::vector<std::string> names_of(const std::vector<held_message>& messages) {
 
 std::vector<std::string> dead_letters_on(simulation::deterministic_system& system,
                                          const broker_handle& broker, const std::string& group) {
-  return names_of(unsent_letters(system, broker, {group}));
+  return names_of(unsent_dead_letters(system, broker, {group}));
 }
 
 std::vector<std::string> resend_dead_letters_on(simulation::deterministic_system& system,
                                                 const broker_handle& broker,
                                                 const std::string& group) {
   std::vector<std::string> resent;
-  for (auto& letter : unsent_letters(system, broker, {group})) {
-    const return_messages again{{group}, std::move(letter.record), 0, 1, -1};
+  for (auto& unsent_one : unsent_dead_letters(system, broker, {group})) {
+    const return_messages again{{group}, std::move(unsent_one.record), 0, 1, -1};
     if (!system.await<send_receipt>(broker, again, operator_limit)) break;
-    resent.push_back(letter.name);
-    const commit_offsets progress{{group}, operator_id, {letter.next}};
+    resent.push_back(unsent_one.name);
+    const commit_offsets progress{{group}, operator_id, {unsent_one.next}};
     if (!system.await<offsets_committed>(broker, progress, operator_limit)) break;
   }
   return resent;

@@ -9,7 +9,7 @@
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/native_operations.hpp"
 #include "actors/rules/name_rules.hpp"
-#include "actors/security/keeper_stage.hpp"
+#include "actors/security/access_replicas.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/base64.hpp"
 #include "messages/remoting/access_bodies.hpp"
@@ -316,7 +316,7 @@ struct broker_with_users : test::virtual_cluster {
   remoting_client client{system};
 };
 
-struct name_server_with_users : test::keeper_stage {
+struct name_server_with_users : test::access_replicas {
   explicit name_server_with_users(const permissions& needs, bool is_trusted = true) {
     replicas[1].disk = remoting::access_file(users_for(needs));
     start(1);

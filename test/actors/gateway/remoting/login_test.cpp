@@ -4,7 +4,7 @@
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/gateway/remoting/send_translation.hpp"
-#include "actors/security/keeper_stage.hpp"
+#include "actors/security/access_replicas.hpp"
 #include "messages/remoting/login.hpp"
 #include "messages/remoting/signature.hpp"
 #include "support/store_stage.hpp"
@@ -19,7 +19,7 @@ namespace {
 constexpr std::int32_t create = 3'001, update = 3'002, erase = 3'003;
 
 /// Our client's end of a connection, and a session at a broker that stores whatever it gets.
-struct stage : test::keeper_stage {
+struct stage : test::access_replicas {
   stage() {
     in_sync = {1};
     start(1);

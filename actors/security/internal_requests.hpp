@@ -15,7 +15,7 @@
 
 namespace cafmq::gateway {
 
-enum class keeper_code : std::int32_t {
+enum class internal_code : std::int32_t {
   exchange_users = exchange_users_code,
   /// See `signature_check`. The response has the user's name as remark.
   check_signature = 30'102,

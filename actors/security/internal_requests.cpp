@@ -1,4 +1,4 @@
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 
 #include <charconv>
 
@@ -52,7 +52,7 @@ access_caller caller_of(const access_request& request) {
 
 access_request signature_check(const remoting::command& request, const audit::origin& from,
                                const topic_name& topic) {
-  access_request result{static_cast<std::int32_t>(keeper_code::check_signature),
+  access_request result{static_cast<std::int32_t>(internal_code::check_signature),
                         {{"topic", topic.value}},
                         std::string{request.body}};
   set_caller(result, {from});

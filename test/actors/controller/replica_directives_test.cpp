@@ -4,7 +4,7 @@
 #include "messages/codec/metadata_json.hpp"
 #include "support/course_stage.hpp"
 
-namespace reign_directives_test {
+namespace replica_directives_test {
 
 using namespace cafmq;
 using namespace cafmq::test::elections;
@@ -86,4 +86,4 @@ TEST_CASE_FIXTURE(recorded_stage, "directives: release 1.2 reads a quorum as a p
   CHECK(is_same_store(copy_ids.at(1), "disk 2"));
 }
 
-} // namespace reign_directives_test
+} // namespace replica_directives_test

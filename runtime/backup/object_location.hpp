@@ -11,11 +11,11 @@ namespace cafmq::backup {
 /// A folder or a bucket with objects named `FOLDER/NAME`: backups, or a tier. Calls block. Several
 /// threads may list, read, write and remove at once, except with `list_readable`. Errors: io_error;
 /// not_supported, if an object is archived.
-class backup_location {
+class object_location {
 public:
   using object_visitor = std::function<void(const std::string& object, std::int64_t bytes)>;
 
-  virtual ~backup_location() = default;
+  virtual ~object_location() = default;
 
   /// How messages name it. It holds no credentials.
   virtual std::string description() const = 0;

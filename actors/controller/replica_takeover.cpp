@@ -141,7 +141,7 @@ caf::error reign_course::force(const broker_name& broker, std::int64_t member, t
 }
 
 /// The master gets no lease from `since` on, so it acknowledges nothing when its successor begins.
-std::optional<begin_reign> reign_course::takeover_reign(const broker_name& broker, name_state& name,
+std::optional<begin_reign> reign_course::takeover_epoch(const broker_name& broker, name_state& name,
                                                         time_point now) {
   const auto* former = agreed_.find(broker);
   const auto* fuller = former == nullptr ? nullptr : fuller_than_empty_master(*former, name, now);
@@ -174,7 +174,7 @@ std::int64_t reign_course::new_generation(const registered_reign* former, const 
 }
 
 /// The logs of former learners are prefixes of one log, and all are promoted at the same moment.
-std::optional<begin_reign> reign_course::generation_reign(const registered_reign* former,
+std::optional<begin_reign> reign_course::generation_epoch(const registered_reign* former,
                                                           name_state& name, std::int64_t floor,
                                                           time_point now) const {
   const member_state* longest = nullptr;

@@ -1,4 +1,4 @@
-#include "actors/broker/metadata_store/settings_keeper_actor.hpp"
+#include "actors/broker/metadata_store/settings_actor.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -16,7 +16,7 @@ caf::expected<void> save_overlay(const metadata_files& files, const settings_ove
   return files.replace(changed_settings_file, settings_overlay::write(overlay.stored()));
 }
 
-caf::result<settings_changed> put_in_force(settings_keeper_parts& parts, settings_overlay next,
+caf::result<settings_changed> put_in_force(settings_actor_parts& parts, settings_overlay next,
                                            settings_overlay::outcome outcome, bool only_checks) {
   if (!outcome.faults.empty()) return make_error(errc::invalid_parameter, to_lines(outcome.faults));
   if (only_checks) return settings_changed{std::move(outcome.changes)};
@@ -33,7 +33,7 @@ caf::result<settings_changed> put_in_force(settings_keeper_parts& parts, setting
   return settings_changed{std::move(outcome.changes)};
 }
 
-void report_overlay(settings_keeper_parts& parts) {
+void report_overlay(settings_actor_parts& parts) {
   auto& stored = parts.stored;
   for (const auto& [key, one] : stored.overlay.stored())
     log::info("setting-overridden", log::as{"key", key}, " is \"", one.value,
@@ -43,9 +43,9 @@ void report_overlay(settings_keeper_parts& parts) {
   if (parts.on_change) parts.on_change(stored.overlay.in_force());
 }
 
-settings_keeper_handle::behavior_type
-settings_keeper(settings_keeper_handle::pointer self,
-                const std::shared_ptr<settings_keeper_parts>& parts) {
+settings_actor_handle::behavior_type
+settings_actor(settings_actor_handle::pointer self,
+               const std::shared_ptr<settings_actor_parts>& parts) {
   make_safe(self);
   return {
     [=](const change_settings& wanted) {
@@ -96,12 +96,12 @@ caf::expected<stored_overlay> load_overlay(const metadata_files& files,
       + " is unreadable, and so is its .bak; write {} into it to use the configuration alone");
 }
 
-settings_keeper_handle spawn_settings_keeper(caf::actor_system& system, placement where,
-                                             settings_keeper_parts parts) {
+settings_actor_handle spawn_settings_actor(caf::actor_system& system, placement where,
+                                           settings_actor_parts parts) {
   report_overlay(parts);
-  const auto shared = std::make_shared<settings_keeper_parts>(std::move(parts));
-  return where == placement::own_thread ? system.spawn<caf::detached>(settings_keeper, shared)
-                                        : system.spawn(settings_keeper, shared);
+  const auto shared = std::make_shared<settings_actor_parts>(std::move(parts));
+  return where == placement::own_thread ? system.spawn<caf::detached>(settings_actor, shared)
+                                        : system.spawn(settings_actor, shared);
 }
 
 } // namespace cafmq

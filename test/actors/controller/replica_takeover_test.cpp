@@ -3,7 +3,7 @@
 #include "actors/rules/replica_standing.hpp"
 #include "support/course_stage.hpp"
 
-namespace reign_overruling_test {
+namespace replica_takeover_test {
 
 using namespace cafmq;
 using namespace cafmq::test::elections;
@@ -172,4 +172,4 @@ TEST_CASE("D24: every controller leader knows of a forced election, until the ne
   CHECK_FALSE(stage.course.directive_for(former, stage.now).may_discard);
 }
 
-} // namespace reign_overruling_test
+} // namespace replica_takeover_test

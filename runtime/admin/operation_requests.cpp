@@ -1,4 +1,4 @@
-#include "runtime/admin/operation_questions.hpp"
+#include "runtime/admin/operation_requests.hpp"
 
 #include <algorithm>
 

@@ -28,7 +28,7 @@ struct stored_overlay {
 /// store_corrupt; invalid_parameter, if it contradicts the configuration.
 caf::expected<stored_overlay> load_overlay(const metadata_files& files, const settings& configured);
 
-struct settings_keeper_parts {
+struct settings_actor_parts {
   stored_overlay stored;
   metadata_files files;
   std::shared_ptr<live_config> live;
@@ -36,7 +36,7 @@ struct settings_keeper_parts {
 };
 
 /// Starts the actor that validates changes of settings, stores them, and then puts them in force.
-settings_keeper_handle spawn_settings_keeper(caf::actor_system& system, placement where,
-                                             settings_keeper_parts parts);
+settings_actor_handle spawn_settings_actor(caf::actor_system& system, placement where,
+                                           settings_actor_parts parts);
 
 } // namespace cafmq

@@ -1,4 +1,4 @@
-#include "runtime/admin/health_questions.hpp"
+#include "runtime/admin/health_requests.hpp"
 
 #include <caf/send.hpp>
 #include <future>

@@ -112,7 +112,7 @@ std::vector<std::int64_t> reign_course::replacements(const registered_reign& agr
 }
 
 /// Where the master waits for all members, it can acknowledge nothing that its successor lacks.
-std::optional<begin_reign> reign_course::replacing_reign(const registered_reign& former,
+std::optional<begin_reign> reign_course::replacing_epoch(const registered_reign& former,
                                                          std::vector<std::int64_t> candidates,
                                                          name_state& name, time_point now) {
   if (former.quorum > 0) {
@@ -124,7 +124,7 @@ std::optional<begin_reign> reign_course::replacing_reign(const registered_reign&
   return reign_of(*fittest(candidates, name), &former, name, has_all::certainly);
 }
 
-std::optional<begin_reign> reign_course::voted_reign(const registered_reign& former,
+std::optional<begin_reign> reign_course::voted_epoch(const registered_reign& former,
                                                      name_state& name, time_point now) {
   const auto* winner = fittest(count_votes(former, name, now), name);
   if (winner == nullptr) return std::nullopt;

@@ -8,7 +8,7 @@
 
 #include "actors/name_server/name_server_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
-#include "actors/security/keeper_requests.hpp"
+#include "actors/security/internal_requests.hpp"
 #include "messages/admin/controller_status.hpp"
 #include "support/deterministic_system.hpp"
 
@@ -16,7 +16,7 @@ namespace cafmq::test {
 
 /// A name server, a controller, and replicas of broker-a that consist of their access keepers.
 /// Replica N has the address "N".
-class keeper_stage {
+class access_replicas {
 public:
   struct replica {
     std::optional<std::string> disk;
@@ -28,7 +28,7 @@ public:
     caf::actor front_door;
   };
 
-  keeper_stage() {
+  access_replicas() {
     name_server = spawn_name_server(system.system(), {});
     controller_ = system.spawn([this]() -> caf::behavior {
       return {[this](get_controller_status) {
@@ -55,7 +55,7 @@ public:
                                                      placement::shared_thread});
     REQUIRE(keeper);
     one.keeper = *keeper;
-    REQUIRE(ask(id, {static_cast<std::int32_t>(gateway::keeper_code::catch_up)}).code == 0);
+    REQUIRE(ask(id, {static_cast<std::int32_t>(gateway::internal_code::catch_up)}).code == 0);
     one.front_door = system.spawn([this, &one, id, address](caf::event_based_actor* self) {
       self
         ->request(name_server, caf::infinite,
