@@ -204,10 +204,10 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   const bool is_resumed = visible_ == begin() && begin() <= how.begin && !own_epochs.empty()
                           && std::ranges::count(how.epochs, own_epochs.back()) > 0;
   if (!is_resumed && !how.is_redundant && contents_->has_messages()) {
-    // The master has moved the common part to the tier, and here it would fill most of the disk.
+    // The master has expired the common part, or moved it to the tier. A resend would revive it.
     const auto common = how.keep_until;
     caf::expected<void> kept = caf::unit;
-    if (!contents_->has_tier() || common.value <= 0 || common < begin() || common >= how.begin)
+    if (common.value <= 0 || common < begin() || common >= how.begin)
       kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0);
     else if (!is_metadata_from(common))
       kept = set_aside_end(*contents_, common, visible_, common < acknowledged_);

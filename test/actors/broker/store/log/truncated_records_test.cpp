@@ -50,6 +50,17 @@ TEST_CASE("D24: whatever a replica truncates is set aside first") {
   }
 }
 
+TEST_CASE_FIXTURE(truncation_stage, "D24: what the master has expired is not set aside") {
+  put("orders", "common");
+  begin_copy how;
+  how.keep_until = put("orders", "only here").first_position;
+  how.epochs = store->extent().epochs;
+  how.is_anew = true;
+  how.begin = {65'536};
+  REQUIRE(store->begin_copy(how));
+  CHECK(set_aside() == texts{"only here"});
+}
+
 TEST_CASE_FIXTURE(truncation_stage, "D24: damaged first bytes do not make set-aside records old") {
   const auto first = put("orders", "damaged").first_position;
   const auto second = put("orders", "sound");
