@@ -28,6 +28,7 @@ progress_machine::progress_machine(const broker_config& config, group_name group
   if (std::erase_if(owners, is_reset_mark) > 0) inherited_resets_at_ = facts_.clock();
   carried_ = carried_positions{group_, facts_, owners};
   if (owners.empty()) return;
+  inherited_owners_at_ = facts_.clock();
   const former_owners::time_limits limits{.locked = lock_time_};
   former_ = former_owners{owners, limits, now};
   effects_.rebalance_after.push_back(limits.settling);

@@ -48,6 +48,7 @@ struct progress_effects {
 /// positions and resets. Its tables change only through the events below, which keep these rules:
 ///
 /// - A commit counts only if nobody else owns the queue, and the client is of its generation.
+/// - A remoting push consumer lowers no offset that another member or an earlier master has stored.
 /// - A reset takes effect when nobody uses the queue, and nobody gets the queue before that.
 /// - A new lock or start position is a *grant*. No client may learn of it before `confirm_grants`.
 /// - A machine that is built from the saved changes honours all confirmed locks and resets.
@@ -176,7 +177,7 @@ private:
 
   caf::error check_carried(const commit_offsets& request) const;
   bool may_commit(const group_member& who, const queue_position& position) const;
-  bool is_behind_previous_owner(const group_member& who, const queue_position& position) const;
+  bool is_stale_push_commit(const client_id& client, const queue_position& position) const;
   bool commit_all(const group_member& who, const std::vector<queue_position>& positions);
   offset_table::outcome set_offset(const queue_position& position, progress_effects::cause why);
   void note_start(const local_queue& queue, queue_offset start);
@@ -199,8 +200,9 @@ private:
   std::map<topic_name, time_point> handed_over_;
 
   offset_table offsets_;
-  /// The stored offset is the previous owner's last commit, made while this member was waiting.
-  std::map<local_queue, group_member> stale_starts_;
+  /// Who has stored the present offset, if its commit was `may_be_carried`.
+  std::map<local_queue, client_id> last_committers_;
+  std::optional<wall_time_ms> inherited_owners_at_;
   carried_positions carried_;
   reset_table resets_;
   std::optional<wall_time_ms> inherited_resets_at_;

@@ -4,6 +4,7 @@
 #include "actors/broker/consumer_group/progress_machine.hpp"
 #include "actors/broker/protocol/reset_records.hpp"
 #include "actors/rules/start_position.hpp"
+#include "actors/rules/tool_client.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -19,7 +20,7 @@ offset_table::outcome progress_machine::set_offset(const queue_position& positio
   const auto after = offsets_.find(position.queue).offset;
   if (after != before || why == progress_effects::cause::reset) {
     effects_.offset_changes.push_back({position.queue, before, after, why});
-    stale_starts_.erase(position.queue);
+    last_committers_.erase(position.queue);
   }
   return outcome;
 }
@@ -48,8 +49,16 @@ caf::error progress_machine::commit(const group_member& who, const commit_offset
   }
   auto positions = request.positions;
   if (request.may_be_carried) // a pull consumer may seek back
-    std::erase_if(positions, [&](const auto& one) { return is_behind_previous_owner(who, one); });
-  if (commit_all(who, positions)) return {};
+    std::erase_if(positions,
+                  [&](const auto& one) { return is_stale_push_commit(request.client, one); });
+  const auto& changes = effects_.offset_changes;
+  const auto first_change = changes.size();
+  const bool has_room = commit_all(who, positions);
+  if (request.may_be_carried)
+    for (auto i = first_change; i < changes.size(); ++i)
+      if (!changes[i].queue.topic.value.starts_with(light_prefix))
+        last_committers_.insert_or_assign(changes[i].queue, request.client);
+  if (has_room) return {};
   return make_error(errc::system_busy, "group " + group_.value + " can store offsets for at most "
                                          + std::to_string(offset_table::queues_max) + " queues");
 }
@@ -84,13 +93,25 @@ bool progress_machine::may_commit(const group_member& who, const queue_position&
          && (!resets_.is_stale(who.client, queue) || queue.topic.value.starts_with(light_prefix));
 }
 
-/// A remoting consumer reads its start offset before it claims the queue, so it misses the last
-/// commit of the owner that it then waits for.
-bool progress_machine::is_behind_previous_owner(const group_member& who,
-                                                const queue_position& position) const {
-  const auto stale = stale_starts_.find(position.queue);
-  return stale != stale_starts_.end() && stale->second == who
-         && position.offset < offsets_.find(position.queue).offset;
+/// A remoting consumer reads its start offset before it claims the queue, so it can miss the last
+/// commit of the previous owner. It repeats that start, also to later masters, until it catches up.
+bool progress_machine::is_stale_push_commit(const client_id& client,
+                                            const queue_position& position) const {
+  const auto& queue = position.queue;
+  const auto stored = offsets_.find(queue).offset;
+  if (position.offset >= stored || client == tool_client()
+      || queue.topic.value.starts_with(light_prefix))
+    return false;
+  const bool awaits_owners =
+    inherited_owners_at_
+    && facts_.clock() - *inherited_owners_at_ <= carried_positions::anonymous_commit_window;
+  if (client.value.empty() && !awaits_owners) return false;
+  // A commit without a heartbeat before it may have been its own.
+  if (const auto last = last_committers_.find(queue);
+      last != last_committers_.end()
+      && (last->second == client || last->second.value.empty() || last->second == tool_client()))
+    return false;
+  return stored <= facts_.bounds(queue).max; // it corrects an offset beyond the end
 }
 
 /// A member that counts messages which the log has lost is told where the group goes on. False:
@@ -125,6 +146,7 @@ void progress_machine::commit_popped(queue_position position) {
 bool progress_machine::merge(const queue_position& theirs, offset_table::precedence rule) {
   const auto before = offsets_.find(theirs.queue).offset;
   if (!offsets_.merge(theirs, rule)) return false;
+  last_committers_.erase(theirs.queue);
   effects_.offset_changes.push_back(
     {theirs.queue, before, offsets_.find(theirs.queue).offset, progress_effects::cause::corrected});
   effects_.needs_save = true;
@@ -248,7 +270,7 @@ bool progress_machine::forget(const topic_name& topic, time_point now) {
   const auto is_void = [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; };
   has_dropped_owners_ |= std::erase_if(saved_owners_, is_void) > 0;
   std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });
-  std::erase_if(stale_starts_, [&](const auto& one) { return one.first.topic == topic; });
+  std::erase_if(last_committers_, [&](const auto& one) { return one.first.topic == topic; });
   return offsets_.forget(topic);
 }
 

@@ -137,16 +137,9 @@ void progress_machine::release(const group_member& who,
   for (const auto& position : positions)
     queues.push_back(position.queue);
   if (is_choosing(who.client)) return release_claims(who, std::move(queues));
-  std::vector<local_queue> owned;
-  for (const auto& queue : queues) {
+  for (const auto& queue : queues)
     former_.end_lock(queue, who.client);
-    if (owners_.owner_of(queue) == who) owned.push_back(queue);
-  }
-  const auto reassigned = owners_.release(who, queues);
-  for (const auto& queue : owned)
-    if (const auto next = owners_.owner_of(queue); is_choosing(next.client))
-      stale_starts_.insert_or_assign(queue, next);
-  after_owner_change(reassigned);
+  after_owner_change(owners_.release(who, queues));
 }
 
 void progress_machine::hand_over(const std::set<topic_name>& topics, time_point now) {

@@ -58,6 +58,31 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claimant does not undo t
   CHECK(after_push_commit(3) == 3); // it may undo its own
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: a push consumer does not undo another's commit") {
+  const auto after_commit_of = [this](const group_member& who, std::int64_t offset) {
+    REQUIRE_FALSE(machine.commit(who, {{"g"}, who.client, {{first, {offset}}}, true}, who.process));
+    return offset_in(first);
+  };
+  join(a);
+  CHECK(claim(a, first));
+  CHECK(after_commit_of(a, 18) == 18);
+  join(b);
+  CHECK(claim(b, first));
+  SUBCASE("at the same master") {}
+  SUBCASE("after a failover") {
+    confirm();
+    fail_over();
+    CHECK(after_commit_of({}, 10) == 18); // before its heartbeat
+    join(b);
+  }
+  CHECK(after_commit_of(b, 10) == 18);
+  CHECK(after_commit_of(b, 18) == 18);
+  CHECK(after_commit_of(b, 17) == 18);
+  CHECK(after_commit_of({tool_client(), 0}, 15) == 15);
+  commit(b, first, 2'000'000); // beyond the end
+  CHECK(after_commit_of(b, 20) == 20);
+}
+
 TEST_CASE_FIXTURE(fixture, "progress_machine: a start waits for the log, later commits do not") {
   join(a);
   CHECK(machine.claim(a, {a.client, first, {50}, position_origin::start}, now)->is_granted);
