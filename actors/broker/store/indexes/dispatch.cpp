@@ -43,10 +43,9 @@ bool takes_offset(const record_view& record) {
          && transaction != sys_flag::transaction_rollback;
 }
 
-/// One pass over the properties: this runs for each message that is sent. In a unit as large as the
-/// store's, GCC would call a function for each comparison.
-[[gnu::flatten]] record_dispatch dispatch(const record_view& record, const delay_levels& delays,
-                                          std::int32_t key_seed, std::vector<index_key>* keys) {
+/// One pass over the properties: this runs for each message that is sent.
+record_dispatch dispatch(const record_view& record, const delay_levels& delays,
+                         std::int32_t key_seed, std::vector<index_key>* keys) {
   record_dispatch result{{record.position, record.size, 0}, true, {}};
   const auto transaction = record.transaction_type();
   result.takes_offset =
