@@ -50,6 +50,8 @@ def test_the_more_specific_value_wins(folder):
     assert values == [3, 4, 3, 3, 1, 2]
     assert f"store.fileReservedTime: not set -> 1\n    in {C}/broker-a\n" in said
     assert f"Added nodes: {A}/broker-b" in said
+    assert "no effect" not in said
+    assert "fileReservedTime in settings has no effect" in folder.init(overrides={"*/broker-a": hours(2), "*/broker-b": hours(2)})
 
 
 @pytest.mark.parametrize("has_cluster_file", [True, False])

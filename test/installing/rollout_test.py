@@ -59,7 +59,7 @@ def test_good_and_bad_settings_fail_no_send(site):
     master = f"mq{launch(site)}"
     with traffic(site):
         before = site.processes()
-        site.install("mq1")
+        assert site.install("mq1").count("was not restarted") == 2
         site.describe(overrides={"*/name-server": {"node": {"logFile": "/var/lib/absent/log"}}})
         assert "node.logFile: the user cafmq cannot write" in site.install(*THREE, code=1)
         assert site.processes() == before

@@ -221,7 +221,8 @@ private:
     if (!status)
       return add(state::unresponsive, weight::trouble,
                  who + " does not respond: " + status.sentence(),
-                 "Check that its process is running and its machine is healthy.");
+                 "Check that its process is running and its machine is healthy. If it has an "
+                 "advertisedHost, check that this machine reaches that address.");
     const auto start = broker.name.value + (has_copies_ ? " at " + broker.address : "") + ": ";
     const auto typed = cluster_.report.findings.find(broker.address);
     for (const auto& [kind, sentence] :

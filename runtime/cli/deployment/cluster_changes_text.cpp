@@ -34,6 +34,22 @@ void note_uninherited(const cluster_file& file, const site_layouts& before,
   }
 }
 
+void note_overridden(const cluster_file& file, const site_layouts& sites, std::ostream& out) {
+  const auto shared = file.settings.find({"*", "*"});
+  if (shared == file.settings.end()) return;
+  for (const auto& setting : shared->second) {
+    const auto& key = setting.first;
+    const auto uses_shared = [&](const machine_node& id) {
+      return has_section_of(id.node, key)
+             && std::ranges::count_if(file.settings, [&](const auto& one) {
+                  return one.first.selects(id) && one.second.contains(key);
+                }) == 1;
+    };
+    if (std::ranges::none_of(nodes_in(sites), uses_shared))
+      out << "note: " << key << " in settings has no effect, because all nodes override it.\n";
+  }
+}
+
 } // namespace
 
 std::string changed_settings_text(const std::vector<machine_file>& before,
@@ -70,6 +86,7 @@ std::string changed_layout_text(const cluster_file& file, const site_layouts& be
   else
     out << nodes_only_in(after, before, "Added nodes: ")
         << nodes_only_in(before, after, "Removed nodes: ");
+  note_overridden(file, after, out);
   for (const auto& one : after.first.brokers)
     if (!has_broker_name(before, one.name))
       note_uninherited(file, before, one.name, out);

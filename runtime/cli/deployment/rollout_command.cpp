@@ -112,14 +112,16 @@ public:
     std::stable_partition(nodes_.begin(), nodes_.end(),
                           [](const auto& one) { return !one.is_active(); });
     for (const auto& node : nodes_) {
-      if (!node.is_active() || options_.folder.empty() || node.text != node.former_text
-          || fs::exists(node.pending_file()))
+      const bool needs_start = !node.is_active() || options_.folder.empty()
+                               || node.text != node.former_text || fs::exists(node.pending_file());
+      if (needs_start)
         update(node);
       else
         require_mounts(node.service(), node.values);
       if (!options_.folder.empty() && !systemctl({"enable", "--quiet", node.service()}))
         fail(node.service() + " runs, but cannot be enabled");
-      print(node.service() + " is running\n");
+      print(node.service()
+            + (needs_start ? " is running\n" : " is running, and was not restarted\n"));
     }
   }
 
