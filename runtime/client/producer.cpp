@@ -9,6 +9,7 @@
 
 #include "actors/client/producer/open_requests.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "messages/admin/recall.hpp"
 #include "runtime/client/blocking_request.hpp"
 #include "runtime/client/client_spawning.hpp"
 #include "runtime/client/message_trace.hpp"
