@@ -90,7 +90,9 @@ public:
     for (const auto& one : names)
       known += (known.empty() ? "" : " and ") + one;
     refuse(errc::invalid_parameter,
-           names.empty() ? "no name server knows a site. The brokers need broker.siteName"
+           names.empty()
+             ? "no name server knows a site. The brokers need broker.siteName, and this command "
+               "needs the native protocol: an operator's certificate, or a trusted address"
            : names.contains(site_)
              ? "no name server of site " + site_ + " responds; give their addresses with -n"
              : "there is no site " + site_ + "; the sites are " + known);
@@ -194,6 +196,8 @@ private:
   }
 
   void try_name_server(const name_server_link& link, std::set<std::string>& names) {
+    // This also skips remoting links. A standby forwards them, so orders could reach the wrong
+    // site.
     if (!link.capabilities.has(capability::site_reports)) return;
     const auto handle = caf::actor_cast<site_registry_handle>(link.handle);
     const auto listing = cluster_.ask<site_listing>(handle, get_site{});
@@ -365,14 +369,6 @@ private:
         if (!obeyed_.contains({order.address, order.what.generation})) orders.push_back(order);
     }
     const auto responses = send_orders(orders);
-    // Repeating does not help a user without the permission, or with brokers of release 1.3.
-    const auto is_denied = [](const auto& one) {
-      return !one
-             && (code_of(one.error()) == errc::no_permission
-                 || code_of(one.error()) == errc::not_supported);
-    };
-    if (obeyed_.empty() && !responses.empty() && std::ranges::all_of(responses, is_denied))
-      refuse(responses.front().error());
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (responses[i])
         obeyed_.emplace(orders[i].address, orders[i].what.generation);
