@@ -92,7 +92,7 @@ listen cafmq
   timeout server 1h
   option redispatch 1
   option httpchk GET /ready?exclude=controller&draining=ok
-  default-server check port {CONSOLE} inter {CHECK_INTERVAL_SECONDS}s fall 1 rise 2 on-marked-down shutdown-sessions
+  default-server check port {CONSOLE} inter {CHECK_INTERVAL_SECONDS}s fastinter 100ms fall 2 rise 2 on-marked-down shutdown-sessions
 {servers}""")
         self.spawn(shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg", name="haproxy")
 

@@ -174,8 +174,8 @@ defaults
   default-server check check-ssl verify none port )"
                      + std::to_string(console_port)
                      // After a move, all servers are down until a check succeeds twice.
-                     + (layout.site.empty() ? "" : " downinter 500ms fastinter 100ms")
-                     + " inter 1s fall 1 rise 2 on-marked-down shutdown-sessions\n";
+                     + (layout.site.empty() ? "" : " downinter 500ms")
+                     + " inter 1s fastinter 100ms fall 2 rise 2 on-marked-down shutdown-sessions\n";
   text += sends_proxy_header ? "  default-server send-proxy-v2\n"
                              : "  # All clients have this balancer's address. For send-proxy-v2, "
                                "set the addresses from which\n"

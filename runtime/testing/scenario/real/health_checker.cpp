@@ -13,8 +13,8 @@ namespace cafmq::scenario {
 namespace {
 
 bool answers_ready(std::uint16_t port) {
-  constexpr std::string_view request =
-    "GET /ready?exclude=controller HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+  constexpr std::string_view request = "GET /ready?exclude=controller&draining=ok "
+                                       "HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
   constexpr std::string_view success = "HTTP/1.1 200";
   const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (socket < 0) return false;
@@ -37,16 +37,17 @@ std::jthread check_health(link_relay& relay, const std::string& node, std::uint1
                           bool has_two_sites) {
   return std::jthread{[=, &relay](const std::stop_token& stop) {
     name_this_thread("health_check");
-    constexpr int rise = 2;
     std::mutex mutex;
     std::unique_lock lock{mutex};
     std::condition_variable_any pause;
-    for (int successes = rise; !stop.stop_requested();) {
-      successes = answers_ready(console_port) ? std::min(successes + 1, rise) : 0;
-      relay.set_health(node, successes == rise);
-      const std::chrono::milliseconds interval{!has_two_sites || successes == rise ? 1'000
-                                               : successes > 0                     ? 100
-                                                                                   : 500};
+    for (bool is_up = true, was_ready = true; !stop.stop_requested();) {
+      const bool is_ready = answers_ready(console_port);
+      if (is_ready == was_ready) is_up = is_ready;
+      was_ready = is_ready;
+      relay.set_health(node, is_up);
+      const std::chrono::milliseconds interval{is_ready != is_up         ? 100
+                                               : has_two_sites && !is_up ? 500
+                                                                         : 1'000};
       pause.wait_for(lock, stop, interval, [] { return false; });
     }
   }};
