@@ -34,8 +34,13 @@ std::vector<std::string> reign_course::unheard_peers(const name_state& name, tim
       peers.emplace(id, one.report.address);
     // Only new controllers have to rely on what the replicas' stores remember.
     const auto recorded = agreed_.replicas_of(one.report.broker).addresses;
+    // A backup may come from another replica, and then names this one as a peer. That peer is gone
+    // if all replicas are known to run.
+    const bool replaces_peer = one.standing.is_restored
+                               && rules_.initial_replicas > std::ssize(one.standing.peers)
+                               && absent_replicas(name, now) == 0;
     for (const auto& peer : recorded.empty() ? one.standing.peers : recorded) {
-      if (!recorded.empty() && peer.first == id && lives(one, now)) continue;
+      if ((!recorded.empty() || replaces_peer) && peer.first == id && lives(one, now)) continue;
       // Ids change when a deployment gets controllers, and addresses when a replica moves.
       const bool is_here = std::ranges::any_of(name.members, [&, own = id](const auto& other) {
         return lives(other.second, now)

@@ -414,15 +414,16 @@ def rebuild(site: LoadedSite) -> None:
     site.balancer.kill()
     site.balancer = None
     master = f"mq{site.await_master(3)}"
+    target = "mq5" if master == "mq1" else "mq4"  # its replica has another id
     site.shell(f"ssh {master} cafmq backup create backup --config /etc/cafmq/broker-a.json")
     for name in THREE:
         site.power_off(name)
         shutil.rmtree(site.folder / "cluster" / name)
     site.boot_all(spare)
     site.follow([f"cafmq cluster init cluster --rebuild --hosts {','.join(spare)}",
-                 *(f"scp -r cluster/{name} {name}:" for name in spare), f"scp -r {master}/root/backup mq4:",
-                 "ssh mq4 'cafmq backup restore backup --config mq4/broker-a.json && chown -R cafmq: /var/lib/cafmq'",
-                 *(f"ssh {name} {name}/install" for name in spare)])
+                 *(f"scp -r cluster/{name} {name}:" for name in spare), f"scp -r {master}/root/backup {target}:",
+                 f"ssh {target} 'cafmq backup restore backup --config {target}/broker-a.json && chown -R cafmq: /var/lib/cafmq'",
+                 *(f"ssh {name} {name}/install" for name in sorted(spare, key=lambda one: one != target))])
     site.load_balancer()
     site.await_master(3)
     site.await_deliveries()

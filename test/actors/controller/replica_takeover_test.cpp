@@ -124,6 +124,17 @@ TEST_CASE("D24: new controllers wait for initialReplicas, although no store know
   }
 }
 
+TEST_CASE("D24: another replica's backup is elected once all replicas are known to run") {
+  auto restored = course_stage::member(1, 100, 1);
+  add_standing(restored, {false, false, {{1, "lost-1:1"}, {3, "lost-3:1"}}, true});
+  for (const int initial_replicas : {1, 3}) {
+    course_stage stage{false, initial_replicas};
+    CHECK(run(stage, {restored, restarted(3, 0)}) == 0);
+    CHECK(run(stage, {restored, restarted(2, 0), restarted(3, 0)})
+          == (initial_replicas == 3 ? 1 : 0));
+  }
+}
+
 TEST_CASE("D24: an empty master gives way to a full replica, unless it has taken a message") {
   for (const std::int64_t taken : {0, 100}) {
     course_stage stage;
