@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "actors/broker/store/recovery/unfinished_restore.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/gateway/remoting/tunnel_host_actor.hpp"
 #include "actors/security/access_keeper_actor.hpp"
@@ -273,6 +274,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
   if (!tier) return tier.error();
   inside.tier = std::move(*tier);
   inside.directory = make_directory(root);
+  if (auto refused = check_restore_finished(*inside.directory)) return refused;
   // With several I/O threads the main loop is the serial part, and the log takes no time from it.
   inside.log = std::make_shared<log_host>(system, client_loops(system).empty());
   keep_until_end(system, inside.log);

@@ -365,12 +365,14 @@ def test_an_unreadable_file(site, pattern):
 
 @cures("An unfinished restore")
 def test_an_unfinished_restore(site):
+    site.run("config set fileReservedTime=100")  # a broker reads its set values before its log
     with stopped_slave(site) as host:
         site.on(host, f"cafmq backup create whole --config {BROKER_FILE}; rm -r /var/lib/cafmq/broker-a")
         restore, hand_over = f"cafmq backup restore whole --config {BROKER_FILE}", "chown -R cafmq: /var/lib/cafmq"
         site.on(host, f"if (ulimit -c 0; ulimit -f 8; {restore}); then exit 1; fi; {hand_over}")
         assert "restore" in site.failed_start(host)
         site.on(host, f"{restore}; {hand_over}")
+    site.run("config reset fileReservedTime")
 
 
 # -- lost and corrupt data

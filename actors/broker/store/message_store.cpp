@@ -8,6 +8,7 @@
 #include "actors/broker/store/integrity/retained_repair.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/store_scan.hpp"
+#include "actors/broker/store/recovery/unfinished_restore.hpp"
 #include "actors/broker/store/small_files.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
@@ -30,16 +31,6 @@ bool is_queue_search_due(const queue_table& queues, log_position from, log_posit
   const auto count = static_cast<std::int64_t>(queues.additions());
   const auto stride = std::min(count * bytes_per_queue, stride_max);
   return count <= few_queues || from.value / stride != to.value / stride;
-}
-
-/// Such files can fail any other check, and must not be repaired.
-caf::error check_restore_finished(const store_directory& directory) {
-  const auto text = directory.read_small(manifest_path);
-  const auto manifest = text && *text ? read_manifest(**text) : std::nullopt;
-  if (!manifest || manifest->synced.end.value != INT64_MAX) return {};
-  return make_error(errc::store_corrupt,
-                    directory.description() + " holds an " + manifest->fingerprint
-                      + "; run cafmq backup restore again, or empty the directory");
 }
 
 /// Rewrites those that have one flipped bit, and returns their paths.
