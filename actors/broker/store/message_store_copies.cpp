@@ -171,6 +171,11 @@ caf::expected<void> message_store::cut_back(log_position end, bool is_redundant)
   contents_->damage.confine(begin(), end);
   truncate_hidden(end);
   go_on_at(end);
+  // A power failure must not bring the records back under the master's epochs, which are saved
+  // next.
+  for (const auto& file :
+       contents_->log.files_between(end, std::min(end + 1, contents_->log.capacity())))
+    if (auto synced = file->sync(); !synced) return fail_writing(synced.error());
   return caf::unit;
 }
 
