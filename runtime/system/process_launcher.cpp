@@ -40,6 +40,7 @@ public:
   [[gnu::noinline]] pid_t start(int report) const {
     const auto* volatile self = this;
     const volatile int file = report;
+    // NOLINTNEXTLINE(bugprone-unsafe-functions): posix_spawn cannot set a parent death signal
     const pid_t child = ::vfork();
     if (child == 0) self->execute(file);
     return child;

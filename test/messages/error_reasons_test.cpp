@@ -17,7 +17,7 @@ using namespace cafmq;
 const std::string misleading = "it has a body of 3 lite subscriptions";
 
 /// As BASP writes and reads a payload.
-caf::message transmitted(caf::message content, bool is_receiver_released = false) {
+caf::message transmitted(const caf::message& content, bool is_receiver_released = false) {
   caf::actor_system_config config;
   config.set("scheduler.policy", caf::atom("testing"));
   if (!is_receiver_released) register_reason_reader(config);
