@@ -17,7 +17,6 @@
 #include "messages/codec/group_json.hpp"
 #include "messages/lag.hpp"
 #include "messages/operations.hpp"
-#include "messages/sites.hpp"
 
 namespace cafmq {
 
@@ -95,11 +94,6 @@ std::string change_text(const switch_master& request) {
 
 std::string change_text(const force_master& request) {
   return "force " + change_text(promote_member{request.broker, request.member});
-}
-
-std::string change_text(const move_site& request) {
-  return (request.is_active ? "promote" : "demote")
-         + (" this site in generation " + std::to_string(request.generation));
 }
 
 std::string change_text(const admit_writers& request) {
