@@ -21,11 +21,12 @@ struct monitored {
   lag_monitor_handle monitor;
 
   caf::behavior sources(caf::event_based_actor* self) {
+    const auto delayed = std::make_shared<std::vector<std::function<void()>>>();
     return {[this, self](const find_group_actor&) {
               ++broker_requests;
               return found_group_actor{caf::actor_cast<publishing_group_handle>(self)};
             },
-            [this, self](const publish_group&) {
+            [this, self, delayed](const publish_group&) {
               ++publications;
               published_group group{{}, {{{{"orders"}, {0}}, {.committed = {0}}}}};
               group.validity = validity;
@@ -33,12 +34,15 @@ struct monitored {
               auto respond = [=]() mutable {
                 promise.deliver(group_publication{std::make_shared<published_group>(group)});
               };
-              if (group_delay > 0ms)
-                system.later(group_delay, respond);
-              else if (!are_groups_silent)
+              if (group_delay > 0ms) {
+                self->delayed_send(self, group_delay, std::uint64_t{delayed->size()});
+                delayed->emplace_back(respond);
+              } else if (!are_groups_silent) {
                 respond();
+              }
               return promise;
             },
+            [delayed](std::uint64_t due) { std::exchange(delayed->at(due), nullptr)(); },
             [this, self](const scan_selections& request) {
               ++reads;
               scanned_selections found;
