@@ -33,13 +33,43 @@ std::string truncated_path(std::span<const std::uint8_t> first, log_position pos
          + std::string{was_acknowledged ? std::string_view{} : unacknowledged_suffix};
 }
 
+/// `path`, or a numbered variant if that file has anything that `bytes` lack. A segment that was
+/// replicated again can begin with the same record and go on differently.
+caf::expected<std::string> replaceable_path(store_directory& directory, const std::string& path,
+                                            std::span<const std::uint8_t> bytes) {
+  const auto files = truncated_files(directory);
+  if (!files) return files.error();
+  const auto stem_size = std::min(path.find(unacknowledged_suffix), path.size());
+  auto result = path;
+  for (int number = 2; std::ranges::count(*files, result, &truncated_file::path) > 0; ++number) {
+    const auto file = directory.open(result);
+    if (!file) return file.error();
+    if (auto mapped = (*file)->map(); !mapped) return mapped.error();
+    const auto kept = (*file)->view().first(static_cast<std::size_t>((*file)->written_end()));
+    if (std::all_of(std::ranges::mismatch(kept, bytes).in1, kept.end(),
+                    [](std::uint8_t one) { return one == 0; }))
+      break;
+    result = path.substr(0, stem_size) + "-" + std::to_string(number) + path.substr(stem_size);
+  }
+  return result;
+}
+
+caf::expected<void> set_aside_file(store_directory& directory, const std::string& from,
+                                   const std::string& to) {
+  const auto source = directory.open(from);
+  if (!source) return source.error();
+  if (auto mapped = (*source)->map(); !mapped) return mapped;
+  const auto path = replaceable_path(directory, to, (*source)->view());
+  if (!path) return path.error();
+  return directory.duplicate(from, *path);
+}
+
 caf::expected<void> set_aside_segments(store_contents& contents, log_position begin,
                                        log_position end, bool was_acknowledged) {
   const auto& log = contents.log;
   for (auto at = begin; at < end; at = at + log.segment_bytes())
-    if (auto copied =
-          contents.directory.duplicate("commitlog/" + segment_name(at.value),
-                                       truncated_path(log.read(at).bytes, at, was_acknowledged));
+    if (auto copied = set_aside_file(contents.directory, "commitlog/" + segment_name(at.value),
+                                     truncated_path(log.read(at).bytes, at, was_acknowledged));
         !copied)
       return copied;
   return caf::unit;
@@ -92,8 +122,10 @@ caf::expected<void> set_aside_records(store_contents& contents, log_position fir
                                       std::span<const std::uint8_t> records,
                                       bool was_acknowledged) {
   if (planted(bug::drop_truncated)) return caf::unit;
-  auto file = contents.directory.create(truncated_path(records, first, was_acknowledged),
-                                        std::ssize(records));
+  const auto path =
+    replaceable_path(contents.directory, truncated_path(records, first, was_acknowledged), records);
+  if (!path) return path.error();
+  auto file = contents.directory.create(*path, std::ssize(records));
   if (!file) return file.error();
   if (auto written = (*file)->write(0, records); !written) return written;
   return (*file)->sync();
@@ -113,9 +145,9 @@ caf::expected<void> set_aside_all(store_contents& contents, log_position end,
                                   bool was_acknowledged) {
   for (const auto& file : contents.sealed.retained.files()) {
     const auto first = file->in_log_order(0);
-    if (auto copied = contents.directory.duplicate(
-          retained_log::path_of(file->begin()),
-          truncated_path(first.bytes, first.unit.position, was_acknowledged));
+    if (auto copied =
+          set_aside_file(contents.directory, retained_log::path_of(file->begin()),
+                         truncated_path(first.bytes, first.unit.position, was_acknowledged));
         !copied)
       return copied;
   }
@@ -146,7 +178,7 @@ caf::expected<void> mark_truncated_by(store_contents& contents, const std::vecto
     const auto is_cause = [&](const log_cut& cut) { return was_truncated_by(file, cut, epochs); };
     if (file.was_acknowledged || std::ranges::none_of(cuts, is_cause)) continue;
     const auto path = file.path.substr(0, file.path.size() - unacknowledged_suffix.size());
-    if (auto copied = contents.directory.duplicate(file.path, path); !copied) return copied;
+    if (auto copied = set_aside_file(contents.directory, file.path, path); !copied) return copied;
     if (auto removed = contents.directory.remove(file.path); !removed) return removed;
   }
   return caf::unit;

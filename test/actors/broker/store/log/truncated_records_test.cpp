@@ -61,6 +61,15 @@ TEST_CASE_FIXTURE(truncation_stage, "D24: what the master has expired is not set
   CHECK(set_aside() == texts{"only here"});
 }
 
+TEST_CASE_FIXTURE(truncation_stage, "D24: a second truncation replaces nothing of the first") {
+  put("orders", "common");
+  for (const auto* body : {"one", "two"}) {
+    REQUIRE(truncate(put("orders", body).first_position));
+    open();
+  }
+  CHECK(set_aside() == texts{"one", "two"});
+}
+
 TEST_CASE_FIXTURE(truncation_stage, "D24: damaged first bytes do not make set-aside records old") {
   const auto first = put("orders", "damaged").first_position;
   const auto second = put("orders", "sound");
