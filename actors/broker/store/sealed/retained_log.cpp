@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/codec/record.hpp"
+
 namespace cafmq {
 
 retained_set::retained_set(retained_files files, const topic_deletions& deletions)
