@@ -194,6 +194,9 @@ void take_pull(session_pointer self, const command& request, const request_conte
   if (const auto most = session.parts->facts.pull_count_max; most > 0)
     letter.count_max = std::min(letter.count_max, most);
   const bool is_member = pulls_as_member(session, letter.group, letter.topic);
+  // The next pull renews the claim, which may be a quarter of its lifetime old already.
+  if (is_member && !broadcasts)
+    letter.suspend = std::min(letter.suspend, session.parts->facts.claim_lifetime / 2);
   const auto source = note_source(session, *pull, is_member);
   // An offset beyond the pull's own is from before the client was moved back.
   if (const queue_position position{queue, pull->committed};
