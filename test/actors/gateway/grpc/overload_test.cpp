@@ -16,19 +16,29 @@ TEST_CASE("overload: brokers and proxies refuse stale remoting sends only with a
   for (const bool is_proxied : {false, true}) {
     grpc_cluster cluster;
     auto& system = cluster.system;
-    const auto make = is_proxied
-                        ? simulation::proxy_sessions(system.system(), cluster.name_server("names"))
-                        : simulation::broker_sessions(system.system(), cluster.broker("a"),
-                                                      cluster.config, system.clock(), nullptr);
+    auto make = cluster.inside("a", [&] {
+      return simulation::tunneling_broker_sessions(
+        system.system(), cluster.broker("a"), cluster.config, cluster.clock("a"),
+        cluster.network.spawn_connector(cluster.process("a")), cluster.address("a"));
+    });
+    if (is_proxied)
+      make = simulation::proxy_sessions(system.system(), cluster.name_server("names"));
     const auto response_code = [&](std::chrono::seconds timeout, std::chrono::seconds backlog) {
       auto connection = system.spawn_probe();
       const auto session = cluster.inside(is_proxied ? "names" : "a", [&] {
         return make(connection.as<gateway::client_connection>(), {.send_timeout = timeout});
       });
       gateway::client_input input{.frames = {}, .backlog = backlog};
-      remoting::append_request(
-        input.frames, remoting::header_format::json, remoting::request_code::send_message_v2, 1, 0,
-        {{"a", "shop"}, {"b", "orders"}, {"e", "0"}, {"f", "0"}, {"g", "1"}, {"h", "0"}}, "x");
+      remoting::append_request(input.frames, remoting::header_format::json,
+                               remoting::request_code::send_message_v2, 1, 0,
+                               {{"a", "shop"},
+                                {"b", "orders"},
+                                {"e", "0"},
+                                {"f", "0"},
+                                {"g", "1"},
+                                {"h", "0"},
+                                {"n", "a"}},
+                               "x");
       system.send(session, input);
       system.advance(1s);
       const auto output = connection.received<gateway::client_output>();
