@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/net/address_lifetime.hpp"
 #include "runtime/net/call_after_actor.hpp"
 #include "runtime/net/dial_backoff.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -37,7 +38,7 @@ public:
       std::erase_if(peers_, [](const auto& one) { return !one.second.redial; });
     auto& known = peers_[address];
     const auto redial = [=, this] { dial_now(self, address, dial, then); };
-    if (known.link && now < known.dialed + address_lifetime)
+    if (known.link && now < known.dialed + address_lifetime(address))
       return probe(self, address, redial, then);
     const auto pause = known.backoff.pause_left(now);
     pause.count() > 0 ? call_after(self, pause, redial) : redial();
@@ -57,8 +58,6 @@ public:
 
 private:
   static constexpr std::chrono::milliseconds probe_limit{500};
-  /// A name may move to another process while the first still runs. Only a dial shows that.
-  static constexpr std::chrono::seconds address_lifetime{10};
   static constexpr std::size_t peers_max = 10'000;
 
   struct peer {
