@@ -43,10 +43,17 @@ private:
 };
 
 /// What the parser says, without its own prefix, and without a long or unprintable excerpt.
-std::string plain_sentence(const json::exception& problem) {
+std::string plain_sentence(const json::exception& problem, const std::string& excerpt) {
   constexpr std::size_t readable_length = 200;
   // "[json.exception.parse_error.101] parse error at line 3, column 5: syntax error while ..."
   std::string text = problem.what();
+  // The input is set aside first, so that it cannot be taken for the parser's words.
+  std::string quotation;
+  if (const auto at = text.find(": '" + excerpt + "'"); at != std::string::npos) {
+    const auto clause = std::min(text.rfind(';', at), at);
+    quotation = text.substr(clause);
+    text.erase(clause);
+  }
   if (const auto at = text.find("column "); at != std::string::npos)
     if (const auto colon = text.find(": ", at); colon != std::string::npos)
       text = text.substr(colon + 2);
@@ -55,12 +62,11 @@ std::string plain_sentence(const json::exception& problem) {
   if (text.starts_with("unexpected '}'") || text.starts_with("unexpected ']'"))
     text += "; is there a trailing comma before it?";
   if (text.find("UTF-8") != std::string::npos) return "is not UTF-8 text here";
-  const bool is_plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
   // An excerpt with a string in it may hold a password.
-  const bool has_string = text.find('"', text.find("; last read")) != std::string::npos;
-  if (text.size() > readable_length || !is_plain || has_string)
-    text = text.substr(0, std::min(text.find("; last read"), readable_length));
-  return "is not JSON here: " + text;
+  const auto is_shown = [](char c) { return c >= ' ' && c <= '~' && c != '"'; };
+  if (std::ranges::all_of(excerpt, is_shown) && text.size() + quotation.size() <= readable_length)
+    text += quotation;
+  return "is not JSON here: " + text.substr(0, readable_length);
 }
 
 /// Builds a tree from the parser's events.
@@ -105,8 +111,9 @@ public:
     }
     return close();
   }
-  bool parse_error(std::size_t, const std::string&, const json::exception& problem) override {
-    return refuse(plain_sentence(problem));
+  bool parse_error(std::size_t, const std::string& excerpt,
+                   const json::exception& problem) override {
+    return refuse(plain_sentence(problem, excerpt));
   }
 
 private:

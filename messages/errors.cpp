@@ -73,7 +73,7 @@ const char* describe(errc code) {
 }
 
 caf::error make_error(errc code, std::string context) {
-  return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(context))};
+  return error_with_reason(code, error_reason::none, std::move(context));
 }
 
 caf::error make_error(error_reason reason, const std::string& context) {
@@ -82,9 +82,9 @@ caf::error make_error(error_reason reason, const std::string& context) {
 }
 
 error_reason reason_of(const caf::error& x) {
-  if (!x) return error_reason::none;
+  if (!x || x.context().empty()) return error_reason::none;
   const auto reason = carried_reason(x);
-  return reason != error_reason::none ? reason : reason_of_released(code_of(x), sentence(x));
+  return reason ? *reason : reason_of_released(code_of(x), sentence(x));
 }
 
 caf::error make_quota_error(const std::string& context) {

@@ -76,16 +76,20 @@ public:
 } // namespace
 
 caf::error error_with_reason(errc code, error_reason reason, std::string sentence) {
-  if (reason == error_reason::none) return make_error(code, std::move(sentence));
   return {static_cast<std::uint8_t>(code), error_category,
           caf::message{caf::detail::message_data::cow_ptr{
             new context_with_reason{std::move(sentence), reason}, false}}};
 }
 
-error_reason carried_reason(const caf::error& x) {
-  if (!x) return error_reason::none;
+caf::error error_of_released_peer(errc code, std::string sentence) {
+  return {static_cast<std::uint8_t>(code), error_category, caf::make_message(std::move(sentence))};
+}
+
+std::optional<error_reason> carried_reason(const caf::error& x) {
+  if (!x) return std::nullopt;
   const auto* context = dynamic_cast<const context_with_reason*>(x.context().cvals().get());
-  return context == nullptr ? error_reason::none : context->reason();
+  if (context == nullptr) return std::nullopt;
+  return context->reason();
 }
 
 bool has_reason_trailer(std::span<const char> payload) {

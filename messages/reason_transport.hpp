@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/fwd.hpp>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -17,8 +18,10 @@ namespace cafmq {
 
 /// `reason` may be `none`, or that of a later release.
 caf::error error_with_reason(errc code, error_reason reason, std::string sentence);
-/// `none`, if `x` was made or received without a reason.
-error_reason carried_reason(const caf::error& x);
+/// For an error of a peer that sends no reasons, not even `none`.
+caf::error error_of_released_peer(errc code, std::string sentence);
+/// Empty, if `x` has no sentence or comes from such a peer.
+std::optional<error_reason> carried_reason(const caf::error& x);
 
 bool has_reason_trailer(std::span<const char> payload);
 /// CAF's reader of errors cannot be replaced, so this gives the payload the type name of

@@ -5,12 +5,18 @@
 #include "messages/errors.hpp"
 
 // Peers up to release 1.3 send no reason, and recognize ours by these words. So the sentences keep
-// them. This is the only place that derives a reason from text.
+// them. This is the only place that derives a reason from text. It is not for errors of later
+// releases, which state their reason even if it is `none`.
 
 namespace cafmq {
 
 inline constexpr std::string_view released_quota_start = "rate quota exceeded: ";
 inline constexpr std::string_view released_layout_start = "the queue layout is changing: ";
+
+constexpr bool has_released_reasons(errc code) {
+  return code == errc::system_busy || code == errc::service_not_available
+         || code == errc::message_illegal;
+}
 
 inline error_reason reason_of_released(errc code, std::string_view text) {
   using enum error_reason;

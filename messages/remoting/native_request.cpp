@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "messages/reason_transport.hpp"
+#include "messages/remoting/refusal.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/request_rows.hpp"
 
@@ -102,14 +103,14 @@ answer unserved_native(std::string_view type) {
 }
 
 answer native_failure(const caf::error& why) {
-  const auto code = cafmq::code_of(why);
-  answer result{code_of(code), sentence(why), {{"errc", std::to_string(static_cast<int>(code))}}};
-  if (const auto reason = reason_of(why); reason != error_reason::none)
-    result.fields.emplace_back(reason_field, std::to_string(static_cast<int>(reason)));
+  auto result = refusal_response(why);
+  result.fields.emplace_back("errc", std::to_string(static_cast<int>(cafmq::code_of(why))));
   return result;
 }
 
 caf::error error_of_response(errc code, const command& response) {
+  if (response.find(reason_field) == nullptr)
+    return error_of_released_peer(code, std::string{response.remark});
   const auto reason = request_fields{response}.number_or(reason_field, 0);
   return error_with_reason(code,
                            reason > 0 && reason <= UINT8_MAX ? static_cast<error_reason>(reason)
@@ -123,7 +124,7 @@ caf::error error_in_native(const command& response) {
   const auto exact = request_fields{response}.number_or("errc", 0);
   if (exact > 0 && exact <= UINT8_MAX) return error_of_response(static_cast<errc>(exact), response);
   if (code != response_code::request_code_not_supported)
-    return make_error(errc_of(code), std::string{response.remark});
+    return error_of_response(errc_of(code), response);
   return make_error(errc::not_supported,
                     "the server does not support this operation over the remoting protocol; it "
                     "needs a current CafMQ server, or the native protocol (client.protocol=CAFMQ)");

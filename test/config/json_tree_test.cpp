@@ -44,6 +44,8 @@ TEST_CASE("json_tree: what is not JSON is one fault with its line, whatever it i
         == "f:3: is not JSON here: unexpected '}'; expected string literal; is there a trailing "
            "comma before it?");
   CHECK(line_of("[\n\"\xFF\"]") == "f:2: is not UTF-8 text here");
+  CHECK(line_of("[\"UTF-8\" x]") == "f:1: is not JSON here: invalid literal");
+  CHECK(line_of("[x]") == "f:1: is not JSON here: invalid literal; last read: '[x'");
   CHECK(line_of("[\n\xFF]").starts_with("f:2: is not JSON here: "));
   CHECK(line_of("[\"" + std::string(10'000, 'x')).size() < 300);
   CHECK(line_of(std::string(1'000'000, '[')) == "f:1: is nested too deeply here");

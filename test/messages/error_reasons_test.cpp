@@ -9,6 +9,7 @@
 #include "messages/errors.hpp"
 #include "messages/reason_transport.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/remoting/refusal.hpp"
 
 namespace error_reasons_test {
 
@@ -41,14 +42,17 @@ caf::error over_basp(const caf::error& sent, bool is_receiver_released = false) 
   return received.get_as<caf::error>(0);
 }
 
-caf::error over_remoting(const caf::error& sent) {
-  const auto answer = remoting::native_failure(sent);
+caf::error received_as(const remoting::answer& answer) {
   remoting::command response;
   response.code = static_cast<std::int32_t>(answer.code);
   response.remark = answer.remark;
   for (const auto& [name, value] : answer.fields)
     response.fields.emplace_back(name, value);
   return remoting::error_in_native(response);
+}
+
+caf::error over_remoting(const caf::error& sent) {
+  return received_as(remoting::native_failure(sent));
 }
 
 TEST_CASE("errors: a reason crosses both transports, whatever the sentence says") {
@@ -77,22 +81,36 @@ TEST_CASE("errors: a reason does not displace the values behind its error") {
 
 TEST_CASE("errors: a sentence that ends like a trailer gives no reason") {
   const std::string text{"busy\0\1", 6};
-  const auto received = over_basp(make_error(errc::system_busy, text));
-  CHECK(sentence(received) == text);
-  CHECK(reason_of(received) == error_reason::none);
+  for (const auto& sent :
+       {make_error(errc::system_busy, text), error_of_released_peer(errc::system_busy, text)}) {
+    const auto received = over_basp(sent);
+    CHECK(sentence(received) == text);
+    CHECK(reason_of(received) == error_reason::none);
+  }
 }
 
 TEST_CASE("errors: the name of a topic gives no reason") {
   for (const std::string topic : {"body", "properties"})
-    CHECK(reason_of(make_error(errc::message_illegal, "topic " + topic + " needs a key"))
-          == error_reason::none);
+    CHECK(
+      reason_of(error_of_released_peer(errc::message_illegal, "topic " + topic + " needs a key"))
+      == error_reason::none);
 }
 
-TEST_CASE("errors: the refusals of release 1.3 keep their reasons") {
-  CHECK(is_quota_error(make_error(errc::system_busy, "rate quota exceeded: topic t")));
-  CHECK(is_layout_error(make_error(errc::service_not_available, "the queue layout is changing: ")));
-  CHECK(reason_of(make_error(errc::message_illegal, "message 0 has a body of 9 bytes"))
-        == error_reason::body_too_large);
+TEST_CASE("errors: a sentence gives a reason only if it comes from release 1.3") {
+  for (const auto& original : {make_quota_error("topic t"), make_layout_error("topic t"),
+                               make_error(error_reason::body_too_large, misleading)}) {
+    const auto code = code_of(original);
+    const auto text = sentence(original);
+    const auto released = error_of_released_peer(code, text);
+    for (const auto& received : {over_basp(over_basp(released)), over_remoting(released),
+                                 received_as({remoting::code_of(code), text})})
+      CHECK(reason_of(received) == reason_of(original));
+    const auto current = make_error(code, text);
+    for (const auto& received : {current, over_basp(over_basp(current)), over_remoting(current),
+                                 received_as(remoting::refusal_response(current))})
+      CHECK(reason_of(received) == error_reason::none);
+  }
+  CHECK(sentence(make_layout_error("t")) == "the queue layout is changing: t");
 }
 
 } // namespace error_reasons_test

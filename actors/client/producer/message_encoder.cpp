@@ -46,9 +46,10 @@ caf::expected<void> message_encoder::check_one(const message& m) const {
   if (m.body.empty())
     return illegal("a message for " + m.topic.value + " has no body, but each message needs one");
   if (m.body.size() > static_cast<std::size_t>(config_.max_message_size))
-    return illegal("a message for " + m.topic.value + " has a body of "
-                   + std::to_string(m.body.size()) + " bytes; the limit is maxMessageSize, "
-                   + std::to_string(config_.max_message_size));
+    return make_error(error_reason::body_too_large,
+                      "a message for " + m.topic.value + " has a body of "
+                        + std::to_string(m.body.size()) + " bytes; the limit is maxMessageSize, "
+                        + std::to_string(config_.max_message_size));
   std::size_t properties_bytes = property_size(property::unique_key, {}) + unique_key_length;
   for (const auto& [name, value] : m.properties) {
     if (!is_storable_property(name, value))

@@ -20,6 +20,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/remoting/refusal.hpp"
 #include "messages/remoting/request_fields.hpp"
 
 namespace cafmq::gateway {
@@ -60,7 +61,7 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
   if (to.via || cafmq::code_of(why) == errc::is_slave
       || cafmq::code_of(why) == errc::outcome_unknown || reason_of(why) != error_reason::none)
     return answer(self, to, remoting::native_failure(why));
-  answer(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
+  answer(self, to, remoting::refusal_response(why));
 }
 
 void deliver(session_pointer self, const answer_slip& to, const remoting::answer& what,

@@ -15,6 +15,7 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/promotion.hpp"
 #include "messages/remoting/controller_bodies.hpp"
+#include "messages/remoting/refusal.hpp"
 #include "messages/remoting/request_fields.hpp"
 
 namespace cafmq::gateway {
@@ -44,9 +45,7 @@ void reply(pointer self, const answer_slip& to, const remoting::answer& what,
 }
 
 auto refusal_of(pointer self, const answer_slip& to) {
-  return [=](const caf::error& why) {
-    reply(self, to, {remoting::code_of(cafmq::code_of(why)), sentence(why)});
-  };
+  return [=](const caf::error& why) { reply(self, to, remoting::refusal_response(why)); };
 }
 
 template <class Request>

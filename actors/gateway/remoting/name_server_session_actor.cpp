@@ -31,6 +31,7 @@
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/proxy_fields.hpp"
+#include "messages/remoting/refusal.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/server_messages.hpp"
 
@@ -71,7 +72,7 @@ void reply(pointer self, const answer_slip& to, const remoting::answer& what,
 }
 
 void refuse(pointer self, const answer_slip& to, const caf::error& why) {
-  reply(self, to, {remoting::code_of(code_of(why)), sentence(why)});
+  reply(self, to, remoting::refusal_response(why));
 }
 
 name_server_local_handle local_name_server(pointer self) {
