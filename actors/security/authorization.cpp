@@ -56,6 +56,8 @@ access_needs consumer_needs(const group_name& group, const std::vector<Part>& pa
 
 access_needs nothing() { return {}; }
 access_needs on_cluster(std::uint8_t any_of) { return {cluster_need(any_of)}; }
+/// The session also checks `needs_super_user`, because needs count only where policies apply.
+access_needs super_user() { return on_cluster(may_update); }
 access_needs on_topic(const topic_name& topic, std::uint8_t any_of) {
   return {topic_need(topic, any_of)};
 }
@@ -98,6 +100,7 @@ access_needs to_list(const topic_name& topic) {
 /// Whether a row's permission is the one that is checked. A name server can only ask a broker for
 /// Update on the cluster.
 constexpr bool is_enforced(request_receiver to, request_senders from, std::string_view permission) {
+  if (permission == "super_user()") return to != request_receiver::name_server;
   if (from != request_senders::users) return permission == "nothing()";
   return to != request_receiver::name_server || permission == "on_cluster(may_update)";
 }

@@ -3,6 +3,7 @@
 #include <caf/send.hpp>
 #include <future>
 
+#include "runtime/admin/node_endpoint.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
@@ -24,7 +25,8 @@ name_server_report ask_name_server_at(const cluster_questions& cluster,
                                       const std::string& address) {
   const visit here;
   auto& core = cluster.core();
-  const auto link = cluster.ask<name_server_link>(core.connector(), connect_name_server{address});
+  const auto link = cluster.ask<name_server_link>(
+    core.connector(), connect_name_server{node_endpoint(cluster, address)});
   if (!link) return {address, failure_of(link.error())};
   auto result = report_of_name_server(cluster, address, *link);
   // Over the remoting protocol, the handle is an actor of this client with a connection of its own.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "messages/admin/promotion.hpp"
+#include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/operation_requests.hpp"
 
 namespace cafmq::administration {
@@ -45,7 +46,7 @@ std::vector<member_report> member_at(const cluster_questions& cluster, const bro
                                      const std::string& address) {
   broker_info broker;
   broker.name = name;
-  broker.address = address;
+  broker.address = node_endpoint(cluster, address);
   auto status = cluster.ask_broker<broker_status>(broker, get_broker_status{});
   if (status.broker != name)
     refuse(errc::broker_not_exist,

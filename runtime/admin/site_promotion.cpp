@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "actors/rules/site_move.hpp"
+#include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/replication_questions.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -78,7 +79,8 @@ public:
     caf::scoped_actor self{running_system(cluster_.core())};
     const auto& addresses = cluster_.core().config().namesrv_addr;
     for (const auto& address : addresses)
-      self->send(cluster_.core().connector(), connect_name_server{address});
+      self->send(cluster_.core().connector(),
+                 connect_name_server{node_endpoint(cluster_, address)});
     for (auto left = addresses.size(); left > 0 && !(name_server_ && other_name_server_); --left)
       self->receive([&](const name_server_link& link) { try_name_server(link, names); },
                     [&](caf::error& why) { problem = std::move(why); },
@@ -89,13 +91,14 @@ public:
     std::string known;
     for (const auto& one : names)
       known += (known.empty() ? "" : " and ") + one;
-    refuse(errc::invalid_parameter,
-           names.empty()
-             ? "no name server knows a site. The brokers need broker.siteName, and this command "
-               "needs the native protocol: an operator's certificate, or a trusted address"
-           : names.contains(site_)
-             ? "no name server of site " + site_ + " responds; give their addresses with -n"
-             : "there is no site " + site_ + "; the sites are " + known);
+    refuse(
+      errc::invalid_parameter,
+      names.empty()
+        ? "no name server knows a site. The brokers need broker.siteName. Nodes of release 1.3 "
+          "also need an operator's certificate, or a trusted address"
+      : names.contains(site_)
+        ? "no name server of site " + site_ + " responds; give their addresses with -n"
+        : "there is no site " + site_ + "; the sites are " + known);
   }
 
   void look() {
@@ -176,7 +179,7 @@ public:
                            || (!is_forced && has_state(plan, broker_move::state::blocked));
       if (is_open && passed > move_limit && !is_forced) roll_back(plan);
       if (!is_open || passed > move_limit) return finish(plan);
-      give_orders(plan);
+      give_orders(plan, is_forced);
     }
   }
 
@@ -196,9 +199,7 @@ private:
   }
 
   void try_name_server(const name_server_link& link, std::set<std::string>& names) {
-    // This also skips remoting links. A standby forwards them, so orders could reach the wrong
-    // site.
-    if (!link.capabilities.has(capability::site_reports)) return;
+    if (!cluster_.may_send(link, capability::site_reports)) return;
     const auto handle = caf::actor_cast<site_registry_handle>(link.handle);
     const auto listing = cluster_.ask<site_listing>(handle, get_site{});
     if (!listing) return;
@@ -212,9 +213,9 @@ private:
 
   /// The leading controller of this replica's site.
   std::optional<controller_status> leader_for(const site_replica& replica) const {
-    const auto status =
-      cluster_.ask_broker<broker_status>(info_of(replica.address), get_broker_status{});
-    for (const auto& address : status.controllers)
+    const auto status = ask_at<broker_status, broker_handle>(replica.address, get_broker_status{});
+    if (!status) refuse(info_of(replica.address), status.error());
+    for (const auto& address : status->controllers)
       if (const auto one = controllers(cluster_, {address}).front().status;
           one && one->leader == one->id)
         return *one;
@@ -355,12 +356,13 @@ private:
 
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask_at(const std::string& address, const Request& request) const {
-    const auto link = cluster_.ask<broker_link>(cluster_.core().routes(), connect_broker{address});
+    const auto link = cluster_.ask<broker_link>(cluster_.core().routes(),
+                                                connect_broker{node_endpoint(cluster_, address)});
     if (!link) return link.error();
     return cluster_.ask<Reply>(caf::actor_cast<Handle>(link->handle), request);
   }
 
-  void give_orders(const std::vector<broker_move>& plan) {
+  void give_orders(const std::vector<broker_move>& plan, bool is_forced) {
     std::vector<broker_move::order> orders;
     for (const auto& one : plan) {
       if (auto& report = results_[one.broker]; report.loss.is == move_loss::extent::none)
@@ -369,6 +371,14 @@ private:
         if (!obeyed_.contains({order.address, order.what.generation})) orders.push_back(order);
     }
     const auto responses = send_orders(orders);
+    const auto is_denied = [](const auto& one) {
+      return !one && code_of(one.error()) == errc::no_permission;
+    };
+    // A forced move does not need the other site's permission.
+    const auto is_needed = [&](const auto& one) { return !is_forced || one.what.is_active; };
+    if (obeyed_.empty() && std::ranges::any_of(orders, is_needed)
+        && std::ranges::all_of(responses, is_denied))
+      refuse(info_of(orders.front().address), responses.front().error());
     for (std::size_t i = 0; i < orders.size(); ++i)
       if (responses[i])
         obeyed_.emplace(orders[i].address, orders[i].what.generation);

@@ -222,7 +222,7 @@ void pass_bytes(connection_pointer self, std::vector<char> said) {
 bool forward_to_other_site(connection_pointer self) {
   auto& state = self->state;
   const auto& sites = state.terms->sites;
-  if (state.session || !sites.forwarding || !sites.forwarding->is_on() || state.is_learner()
+  if (state.session || !sites.forwarding || !sites.forwarding->is_on() || state.stays_in_site()
       || state.lacks_tls(*state.terms->tls))
     return state.is_forwarded;
   if (state.site) return hang_up(self), true;
@@ -333,6 +333,8 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto& said = state.cutter.input(expected);
   if (!understand(self, received, said)) return hang_up(self);
   if (state.is_site_link && !state.site) return take_greeting(self, said);
+  if (!state.take_direct_frame(said)) return;
+  if (state.is_at_wrong_broker()) return hang_up(self);
   if (!said.empty() && forward_to_other_site(self)) {
     if (state.is_forwarded) pass_bytes(self, std::exchange(said, {}));
     return;
@@ -475,7 +477,7 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
         self->quit(client_cut_off());
     },
     [=](site_moved) {
-      if (self->state.session && !self->state.is_forwarded && !self->state.is_learner())
+      if (self->state.session && !self->state.is_forwarded && !self->state.stays_in_site())
         hang_up(self);
     },
     [=](look_at_client) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/remoting/direct_connection.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/client_admission.hpp"
 #include "runtime/net/client_connection_actor.hpp"
@@ -41,9 +42,28 @@ struct client_connection_state : client_admission {
   std::size_t open_bytes = 0;
   std::size_t unread_bytes = 0;
   bool is_forwarded = false; ///< to the other site
+  bool is_direct = false;    ///< it has asked not to be
   bool has_proxy_session = false;
   bool is_halted = false;
   bool is_heard = true; ///< since the last look
+
+  /// Takes a `direct_connection_frame` off the first bytes. False: they are too few to tell.
+  bool take_direct_frame(std::vector<char>& said) {
+    if (session || is_grpc.has_value() || is_direct) return true;
+    const auto frame = remoting::direct_connection_frame;
+    const std::string_view bytes{said.data(), said.size()};
+    is_direct = bytes.starts_with(frame);
+    if (!is_direct) return bytes.empty() || !frame.starts_with(bytes);
+    said.erase(said.begin(), said.begin() + std::ssize(frame));
+    return true;
+  }
+
+  /// A standby of release 1.3 forwards direct connections, too. Another broker must not obey in its
+  /// place, whereas a name server's responses say which site they describe.
+  bool is_at_wrong_broker() const { return is_direct && site && !terms->make_grpc; }
+
+  /// Whether it is served here even in the standby site.
+  bool stays_in_site() const { return is_direct || is_learner(); }
 };
 
 } // namespace cafmq

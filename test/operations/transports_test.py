@@ -51,6 +51,9 @@ def test_settings_lanes_and_users(nodes):
     nodes.run("group remove-topic audit orders --yes")
     assert not nodes.offsets("audit")
 
+    sent, = nodes.ask("produce orders", text="found")
+    assert nodes.ask("message show", sent["offsetMsgId"])[0]["msgId"] == sent["msgId"]
+
     nodes.add_user("anna", "Topic:orders Pub")
     nodes.run("acl deny anna Topic:wages Sub")
     nodes.run("acl remove anna Topic:orders")
@@ -142,7 +145,19 @@ def without_numbers(value):
     return 0 if type(value) in (int, float) else value
 
 
-def test_a_password_sees_two_sites_as_a_certificate_does():
+def as_user(cluster, name):
+    return cluster.environment | {"CAFMQ_CONFIG": str(cluster.folder / f"init/operator/security/{name}.json")}
+
+
+def await_standby(cluster, site):
+    wait_for(lambda: sum("learnerOf" in line and line["site"] == site and line["lagMs"] >= 0 for line in cluster.show()) == 3,
+             "three learners")
+    cluster.await_master(3)
+    wait_for(lambda: cluster.run("doctor", code=None).returncode == 0, "a healthy cluster")
+
+
+@pytest.fixture
+def sites():
     with Cluster() as cluster:
         cluster.run("cluster init init --sites east,west --hosts", ",".join(EAST), "--standby-hosts", ",".join(WEST))
         for role in "name-server", "broker-a":
@@ -152,19 +167,44 @@ def test_a_password_sees_two_sites_as_a_certificate_does():
                 settings = json.loads(text.replace("/var/lib/cafmq", str(machine / "data")))
                 settings.get("store", {}).update(SMALL_STORE, storePathRootDir=str(machine / "store"))
                 cluster.add(f"{host}-{role}", settings).start()
-        certificate, password = (cluster.environment | {"CAFMQ_CONFIG": str(cluster.folder / f"init/operator/security/{name}.json")}
-                                 for name in ("operator", "admin"))
-        cluster.environment = certificate
+        cluster.environment = as_user(cluster, "operator")
         cluster.await_master(3)
-        wait_for(lambda: sum("learnerOf" in line and line["lagMs"] >= 0 for line in cluster.show()) == 3, "three learners")
-        wait_for(lambda: cluster.run("doctor", code=None).returncode == 0, "a healthy cluster")
+        await_standby(cluster, "west")
+        yield cluster
 
-        for line in "cluster show", f"cluster show -n {EAST[0]}:9876", "doctor", "config get":
-            assert without_numbers(cluster.ask(line, env=password)) == without_numbers(cluster.ask(line)), line
 
-        cluster.environment = password
-        cluster.add_user("viewer", "Cluster:* Get")
-        refused = cluster.run("cluster promote broker-a 2 --force --set accessKey=viewer --set secretKey=secret", code=1)
-        assert "permission" in refused.stderr
-        # A standby forwards remoting connections to the active site, so a password cannot reach its replicas.
-        assert "an operator's certificate" in cluster.run("site promote west --yes", code=1).stderr
+def test_a_password_sees_two_sites_as_a_certificate_does(sites):
+    password = as_user(sites, "admin")
+    for line in "cluster show", f"cluster show -n {EAST[0]}:9876", "doctor", "config get", "site promote west --dry-run":
+        assert without_numbers(sites.ask(line, env=password)) == without_numbers(sites.ask(line)), line
+
+    sites.environment = password
+    sites.add_user("manager", "Cluster:* Get,Update")
+    manager = "--set accessKey=manager --set secretKey=secret"
+    wait_for(lambda: sites.run(f"site promote west --dry-run {manager}", code=None).returncode == 0, "the user in both sites")
+    for line in "cluster promote broker-a 2 --force", "site promote west":
+        assert "needs a super user" in sites.run(f"{line} {manager}", code=1).stderr, line
+
+
+@pytest.mark.parametrize("user", ["operator", "admin"])
+def test_a_planned_and_a_forced_site_move(sites, user):
+    sites.environment = as_user(sites, user)
+    sites.run("topic create orders --queues 1")
+    sites.run("produce orders", text="kept")
+    assert "would move to site west; nothing is lost" in sites.cafmq("site promote west --dry-run")
+    moved, = sites.ask("site promote west")
+    assert (moved["wasActive"], moved["loss"]) == (False, "none")
+    assert moved["address"].split(":")[0] in WEST
+    await_standby(sites, "east")
+
+    # East's brokers still pass their clients on to west.
+    for host in WEST:
+        for role in "name-server", "broker-a":
+            sites.nodes[f"{host}-{role}"].kill()
+    assert "would move to site east" in sites.cafmq("site promote east --force --dry-run")
+    forced, = sites.ask("site promote east --force --yes")
+    assert forced["address"].split(":")[0] in EAST
+    assert forced["generation"] > moved["generation"]
+    assert sites.cafmq("consume orders --group audit --from first --count 1") == "kept\n"
+    if user == "admin":
+        assert any("admin" in line and "promote this site" in line for line in sites.log().splitlines())

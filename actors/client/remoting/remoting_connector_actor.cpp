@@ -1,6 +1,7 @@
 #include "actors/client/remoting/remoting_connector_actor.hpp"
 
 #include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <map>
@@ -13,6 +14,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/client_addresses.hpp"
+#include "messages/remoting/direct_connection.hpp"
 
 namespace cafmq::remote {
 
@@ -60,14 +62,23 @@ broker_link add_broker(connector_pointer self, const std::string& address, const
   return {proxy};
 }
 
+line_maker direct_line(line_maker make) {
+  return [make = std::move(make)](const line_end& owner) {
+    const auto first = remoting::direct_connection_frame;
+    auto line = make(owner);
+    caf::anon_send(line, frames_to_send{{first.begin(), first.end()}});
+    return line;
+  };
+}
+
 template <class Link, class AddProxy>
-caf::result<Link> connect_proxy(connector_pointer self, const std::string& address,
+caf::result<Link> connect_proxy(connector_pointer self, const broker_endpoint& to,
                                 const AddProxy& add) {
   auto promise = self->make_response_promise<Link>();
-  make_request(self, self->state.parts.dialer(), caf::infinite, dial_line{address})
+  make_request(self, self->state.parts.dialer(), caf::infinite, dial_line{to.address})
     .then(
       [=](const line_dialed& dialed) mutable {
-        const Link link = add(dialed.line);
+        const Link link = add(to.is_direct ? direct_line(dialed.line) : dialed.line);
         self->monitor(link.handle);
         promise.deliver(link);
       },
@@ -106,13 +117,17 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
   return {
     [=](const connect_name_server& to) {
       return connect_proxy<name_server_link>(
-        self, to.address, [=](const line_maker& line) { return add_name_server(self, line); });
+        self, parse_endpoint(to.address),
+        [=](const line_maker& line) { return add_name_server(self, line); });
     },
     [=](const connect_broker& to) {
-      const auto address = self->state.mapped.address_for(to.address);
-      return connect_proxy<broker_link>(
-        self, parse_endpoint(address).address,
-        [=](const line_maker& line) { return add_broker(self, address, line); });
+      const auto& mapped = self->state.mapped;
+      const auto wanted = parse_endpoint(to.address);
+      const auto address = wanted.is_direct ? direct_endpoint(mapped.address_for(wanted.address))
+                                            : mapped.address_for(to.address);
+      return connect_proxy<broker_link>(self, parse_endpoint(address), [=](const line_maker& line) {
+        return add_broker(self, address, line);
+      });
     },
     [=](const connect_controller& to) {
       return controller_link{spawn_remote_controller(self->system(), to.address,

@@ -14,6 +14,18 @@ namespace cafmq::gateway {
 
 namespace {
 
+caf::error check_super_user(const broker_port& broker, const principal& who) {
+  if (who.is_super()) return {};
+  auto why =
+    who.name().empty()
+      ? untrusted_change()
+      : make_error(errc::no_permission,
+                   "user " + std::string{who.name()}
+                     + " lacks the permission for this operation, which needs a super user");
+  broker.log_refusal(who.name(), why);
+  return why;
+}
+
 template <class Request>
 void serve_native(session_pointer self, const command& request, const request_context& to) {
   const auto failed = [self, slip = answer_slip{to}](const caf::error& why) {
@@ -25,6 +37,9 @@ void serve_native(session_pointer self, const command& request, const request_co
   auto message = remoting::decode_native<Request>(request.body);
   if (!message) return failed(message.error());
   const auto& broker = self->state.broker;
+  if constexpr (needs_super_user<Request>) {
+    if (const auto why = check_super_user(broker, to.who)) return failed(why);
+  }
   if constexpr (std::is_same_v<Request, join_consumer_group>) {
     if (const auto why = broker.authorize(to.who, *message)) return failed(why);
     if (const auto why = count_memberships(self, message->client, {}, {*message}))

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "actors/gateway/remoting/authorization_rows.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/native_operations.hpp"
@@ -24,16 +25,6 @@ namespace authorization_matrix_test {
 using namespace cafmq;
 
 namespace {
-
-using permissions = std::vector<access_entry>;
-using header = std::map<std::string_view, std::string>;
-
-struct row {
-  std::int32_t code = 0;
-  permissions needs; ///< all of them; none: any user may
-  header fields{};
-  std::string body{};
-};
 
 access_entry on_topic(std::uint8_t action) { return {"Topic:wages", action}; }
 access_entry on_group(std::uint8_t action) { return {"Group:pay", action}; }
@@ -207,23 +198,12 @@ std::vector<row> native_rows() {
   std::vector<row> rows;
   for (const auto& one : request_rows())
     gateway::serve_native_operation<request_receiver::broker>(
-      all_requests{}, one.name,
-      [&](auto kind) { rows.push_back(row_of(typename decltype(kind)::type{})); });
+      all_requests{}, one.name, [&](auto kind) {
+        using request = typename decltype(kind)::type;
+        rows.push_back(row_of(request{}));
+        rows.back().is_for_super_users = needs_super_user<request>;
+      });
   return rows;
-}
-
-/// The users of a row. `without-N` has every permission except the N-th that the row needs.
-access_list users_for(const permissions& needs) {
-  access_list rules;
-  rules.users["super"] = {.secret = "s", .is_super = true};
-  rules.users["disabled"] = {.secret = "s", .is_super = true, .is_enabled = false};
-  rules.users["wrong-secret"] = {.secret = "other", .is_super = true};
-  rules.users["unprivileged"] = {.secret = "s"};
-  rules.users["permitted"] = {.secret = "s", .entries = needs};
-  for (std::size_t i = 0; i < needs.size(); ++i)
-    rules.users["without-" + std::to_string(i)] = {
-      .secret = "s", .entries = {{"*", may_all}, {needs[i].resource, needs[i].actions, {}, false}}};
-  return rules;
 }
 
 struct reply {
@@ -286,7 +266,8 @@ struct remoting_client {
       CHECK_MESSAGE(call(one.first, what).is_refusal() == one.second, name, " as ", one.first);
     for (const std::string user : {"permitted", "super"}) {
       const auto got = call(user, what);
-      CHECK_MESSAGE(!got.is_refusal(), name, " as ", user, ": ", got.remark);
+      const bool is_refused = what.is_for_super_users && user != "super";
+      CHECK_MESSAGE(got.is_refusal() == is_refused, name, " as ", user, ": ", got.remark);
     }
   }
 };
@@ -416,6 +397,21 @@ TEST_CASE("authorization: with authentication alone, each user and no stranger i
   broker_with_users stage{rules};
   CHECK(stage.client.call("", {215, {}}).is_refusal());
   CHECK(stage.client.call("unprivileged", {215, {}}).code == 0);
+}
+
+TEST_CASE("authorization: only a super user forces a master or moves a site") {
+  first_message();
+  for (const auto& one : {native(force_master{}, {}), native(move_site{}, {})}) {
+    for (const bool has_policies : {true, false}) {
+      auto rules = users_for({{"*", may_all}});
+      rules.applies_policies = has_policies;
+      broker_with_users stage{rules};
+      CHECK(stage.client.call("permitted", one).is_refusal());
+      CHECK_FALSE(stage.client.call("super", one).is_refusal());
+    }
+    broker_with_users untrusted{std::nullopt, false};
+    CHECK(untrusted.client.call("", one).is_refusal());
+  }
 }
 
 TEST_CASE("authorization: a native request reaches neither replication nor unreadable messages") {
