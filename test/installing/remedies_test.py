@@ -117,7 +117,9 @@ def test_a_wrong_client_address(site):
     master = site.roles()[0]
     site.run(f"config set advertisedHost=127.0.0.1 --at {master}:10911")
     assert "127.0.0.1:10911" in site.refusal("--config", "remote.json")
-    site.run(f"config set advertisedHost={master} --at {master}:10911")
+    advised = site.names("unresponsive", r"127\.0\.0\.1:10911.*cafmq (config set .*)")[1]
+    site.run(advised.replace("HOST:PORT", f"{master}:10911"))
+    site.recovers()
     site.run("produce orders --count 1 --config remote.json")
 
 

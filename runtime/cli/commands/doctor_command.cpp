@@ -13,6 +13,7 @@
 #include "config/config_reader.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
+#include "runtime/admin/reports/client_address_check.hpp"
 #include "runtime/admin/reports/group_findings.hpp"
 #include "runtime/admin/reports/largest_topics.hpp"
 #include "runtime/admin/reports/master_spread.hpp"
@@ -190,6 +191,7 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
   if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
   seen.transactions = transactions_to_examine(cluster, seen.report);
   auto found = examine(seen);
+  std::ranges::copy(check_client_addresses(link, seen.report), std::back_inserter(found));
   if (std::ranges::count(found, health_state::disk_filling, &symptom::state) > 0)
     if (auto text = largest_topics_text(link); !text.empty())
       found.push_back({weight::note, std::move(text)});
