@@ -23,6 +23,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/client_software.hpp"
+#include "actors/rules/proxy_drain_request.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/behavior_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
@@ -159,7 +160,7 @@ caf::result<metadata_copy> serve_metadata(pointer self, const copy_metadata& req
 
 caf::result<access_answer> take_access(pointer self, access_request& request) {
   if (request.code == tunnel_probe_code || request.code == announce_client_code
-      || request.code == query_software_code)
+      || request.code == query_software_code || request.code == drain_proxy_code)
     return pass_to_tunnel_host(self, request);
   if (auto refused = check_duty(self->state, service::looking_up)) return refused;
   return ask_for_access(self, request);

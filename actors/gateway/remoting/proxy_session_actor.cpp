@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/gateway/remoting/go_away.hpp"
 #include "actors/gateway/remoting/key_query_turns.hpp"
 #include "actors/gateway/remoting/name_server_session_actor.hpp"
 #include "actors/gateway/remoting/proxy_table.hpp"
@@ -41,10 +42,6 @@ constexpr std::chrono::seconds opening_limit{2};
 /// Of the route subscription, unless a poll of the directory has renewed it.
 constexpr std::chrono::seconds renewal_period{35};
 
-/// Java's client connects again, and repeats the request there. It leaves the old connection open.
-constexpr remoting::response_code go_away{1500};
-/// RocketMQ 5.3.1. Apache's servers also send GO_AWAY only to later versions.
-constexpr std::int32_t last_version_without_go_away = 475;
 /// GO_AWAY is a response, so a stopping proxy waits this long after a request for the next one.
 constexpr std::chrono::milliseconds next_request_wait{2'000};
 /// For requests that the client has written before it read GO_AWAY.
@@ -298,15 +295,9 @@ void update_scope(pointer self, const remoting::command& request) {
     add_brokers_of(self, {std::string{remoting::request_fields{request}.text_or("topic", {})}});
 }
 
-/// CafMQ's clients need none: they repeat their sends when the connection closes.
-bool takes_go_away(const remoting::command& request) {
-  return request.version > last_version_without_go_away && !request.is_from_cafmq
-         && !request.is_oneway();
-}
-
 void send_go_away(pointer self, const remoting::answer_slip& to) {
   client_output output{{}, to.request_bytes};
-  remoting::append_answer(output.frames, to, {go_away, "the proxy is stopping; connect again"});
+  append_go_away(output.frames, to);
   self->send(self->state.parts.client, std::move(output));
   self->state.active_until = self->clock().now() + go_away_wait;
 }

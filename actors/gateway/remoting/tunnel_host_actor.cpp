@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "actors/gateway/broker_terms.hpp"
+#include "actors/gateway/remoting/go_away.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/rules/client_cut_off.hpp"
+#include "actors/rules/proxy_drain_request.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
@@ -69,8 +71,10 @@ void evict(tunnel_pointer self) {
 }
 
 /// It is the connection of its session.
-tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer) {
+tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer,
+                                         const std::shared_ptr<proxy_drain>& drain) {
   make_safe(self);
+  const auto opened = self->clock().now();
   self->state.peer = peer;
   self->set_down_handler([=](const caf::down_msg& down) {
     const bool is_proxy_lost = down.reason == caf::exit_reason::remote_link_unreachable;
@@ -80,6 +84,9 @@ tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_
   return {
     [](const open_tunnel&) { return tunnel_opened{}; },
     [=](tunnel_input& input) {
+      if (auto responses = drain->redirect(input, opened, self->clock().now()); !responses.empty())
+        self->send(self->state.peer, tunnel_output{std::move(responses)});
+      if (input.frames.empty()) return;
       auto origin = std::make_shared<const tunnel_origin>(
         tunnel_origin{self->ctrl(), self->state.place, input.is_repeated, std::move(input.client)});
       self->send(self->state.session, client_input{std::move(input.frames), std::move(origin)});
@@ -109,6 +116,7 @@ struct host_state {
   forwarding_state::time_point handed_over = forwarding_state::time_point::min();
   std::map<caf::actor_id, tunnel_handle> tunnels;
   std::size_t tunnels_placed = 0;
+  std::map<std::string, std::weak_ptr<proxy_drain>> drains; ///< by node id; tunnels own them
   std::map<caf::actor_id, route_listener_handle> forwarders;
 
   /// All forwarders share one link to the master.
@@ -140,6 +148,14 @@ caf::execution_unit* next_tunnel_home(host_state& host) {
   return homes.empty() ? host.parts.home : homes[host.tunnels_placed++ % homes.size()];
 }
 
+std::shared_ptr<proxy_drain> drain_of(host_state& host, const std::string& node_id) {
+  if (auto known = host.drains[node_id].lock()) return known;
+  std::erase_if(host.drains, [](const auto& one) { return one.second.expired(); });
+  auto added = std::make_shared<proxy_drain>();
+  host.drains[node_id] = added;
+  return added;
+}
+
 caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& request) {
   auto& host = self->state;
   const auto& name = host.parts.name.value;
@@ -153,7 +169,8 @@ caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& r
   auto place = place_in(request);
   if (auto terms = terms_of(name, host.parts.client_settings, place.transport); terms.refusal)
     return std::move(terms.refusal);
-  const auto made = spawn_in(next_tunnel_home(host), self->system(), tunnel_actor, peer);
+  const auto made = spawn_in(next_tunnel_home(host), self->system(), tunnel_actor, peer,
+                             drain_of(host, to_string(peer.node())));
   place.memory = std::make_shared<memory_account>(host.parts.memory, [address = made.address()] {
     if (const auto evicted = caf::actor_cast<tunnel_inbox>(address))
       caf::anon_send(evicted, tunnel_evicted{});
@@ -199,6 +216,10 @@ bool has_clients_with_old_routes(host_pointer self) {
 access_answer serve_about_clients(host_pointer self, const access_request& request) {
   if (request.code == tunnel_probe_code)
     return {0, has_clients_with_old_routes(self) ? tunnel_probe_forwarding : ""};
+  if (request.code == drain_proxy_code) {
+    const bool has_senders = drain_of(self->state, request.body)->renew(self->clock().now());
+    return {0, has_senders ? proxy_has_senders : ""};
+  }
   auto& clients = *self->state.parts.clients;
   if (request.code == announce_client_code) {
     if (auto announced = announced_in(request))
