@@ -120,7 +120,11 @@ def test_a_broker_name_comes_and_goes(site):
     site.run("cluster drain broker-b")
     for host in THREE:
         site.on(host, "systemctl stop cafmq@broker-b")
+    (site.folder / "mq1/etc/cafmq/broker-b.json.previous").touch()  # as after a change
+    (own := site.folder / "mq1/etc/systemd/system/cafmq@broker-b.service.d/override.conf").touch()
     assert site.install(*THREE).count("cafmq@broker-b is removed") == 3
+    assert list(site.folder.glob("mq?/etc/**/*broker-b*")) == [own.parent] and list(own.parent.iterdir()) == [own]
+    assert len(list(site.folder.glob("mq?/lib/cafmq/broker-b"))) == 3
     assert len(site.processes()) == 6
 
 

@@ -317,14 +317,13 @@ class LoadedSite(Site):
             assert "unordered" in client.name or not client.ledger().overtaking
 
     @contextlib.contextmanager
-    def no_failed_send(self, old_proxy_stops: int = 0):
-        """A proxy of 1.3 closes its connections at once, and Java's remoting client does not repeat a send to a chosen queue."""
+    def no_failed_send(self):
         before = [len(one.ledger().failures) for one in self.clients]
         yield
         self.await_deliveries()
         failed = {one.name: len(one.ledger().failures) - count for one, count in zip(self.clients, before, strict=True)}
         print(f"failed sends: {failed}", flush=True)
-        assert failed.pop("remoting") <= old_proxy_stops and not any(failed.values())
+        assert not any(failed.values())
 
     def audit(self) -> None:
         """A new group finds everything that was acknowledged."""
@@ -349,13 +348,14 @@ def upgrade(site: LoadedSite) -> None:
     rejection.parent.mkdir(exist_ok=True)
     rejection.write_text("[Service]\nExecStartPost=/usr/bin/cmp /usr/bin/cafmq /opt/cafmq\n")
     site.shell("ssh mq1 cp /usr/bin/cafmq /opt")
-    with site.no_failed_send(old_proxy_stops=3):
+    with site.no_failed_send():
         others = site.processes("mq2", "mq3")
         assert "It runs with its previous program again" in site.follow([f"! {loop} 2>&1"])
         runs("mq1", "broker-a", "old")
         assert site.processes("mq2", "mq3") == others
         rejection.unlink()
-        site.follow(["ssh mq1 dpkg --configure cafmq", loop])
+        said = site.follow(["ssh mq1 dpkg --configure cafmq 2>&1", f"{loop} 2>&1"])
+        assert said.count("draining this machine's proxy") == 3 and "its producers have moved" in said and "can fail" not in said, said
         for name in THREE:
             for node in ("name-server", "broker-a"):
                 runs(name, node, "system")

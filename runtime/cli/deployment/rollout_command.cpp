@@ -11,6 +11,7 @@
 #include "config/config_reader.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
+#include "runtime/cli/deployment/old_proxy.hpp"
 #include "runtime/cli/deployment/rollout_rules.hpp"
 #include "runtime/cli/deployment/systemd_unit.hpp"
 #include "runtime/cli/local_cluster/rolling_restart.hpp"
@@ -28,6 +29,8 @@ namespace fs = std::filesystem;
 constexpr std::chrono::seconds balancer_rise_time{3};
 constexpr std::chrono::seconds service_stop_limit{30}; ///< TimeoutStopSec of the unit
 constexpr std::chrono::milliseconds rollout_poll_interval{500};
+/// A balancer that always chooses the same server for a client would never let it end.
+constexpr int old_proxy_drain_seconds_max = 60;
 
 struct rollout_options {
   std::string folder; ///< empty: the running nodes restart with their installed files
@@ -108,6 +111,9 @@ public:
     if (!options_.folder.empty()) install_keys();
     for (const auto& name : options_.removed)
       remove({name});
+    // An old proxy goes last, because only upgraded brokers can drain it.
+    std::stable_partition(nodes_.begin(), nodes_.end(),
+                          [this](const auto& one) { return old_proxy_in(one).empty(); });
     // Stopped nodes go first, because the restarts may have to wait for them.
     std::stable_partition(nodes_.begin(), nodes_.end(),
                           [](const auto& one) { return !one.is_active(); });
@@ -188,18 +194,35 @@ private:
     if (!fs::exists(node.file())) return;
     if (!systemctl({"disable", "--quiet", "--now", node.service()}))
       fail(node.service() + " cannot be disabled");
-    fs::rename(node.file(), node.previous_file());
+    forget_mounts(node.service());
+    fs::remove(node.previous_file());
     fs::remove(node.pending_file());
+    fs::remove(node.file()); // last, so that an interrupted removal is repeated
     print(node.service() + " is removed, and its store is kept\n");
   }
 
-  admin& cluster() {
-    if (!cluster_) {
+  const client& connection() {
+    if (!connection_) {
       client_callbacks quiet; // lost connections are expected
       quiet.log = [](const log_line&) {};
-      cluster_.emplace(client{client_, quiet});
+      connection_.emplace(client_, quiet);
     }
+    return *connection_;
+  }
+
+  admin& cluster() {
+    if (!cluster_) cluster_.emplace(connection());
     return *cluster_;
+  }
+
+  /// As `find_old_proxy`. Also empty without a balancer, because its clients have no other proxy.
+  std::string old_proxy_in(const rollout_node& node) {
+    const auto& advertised = node.former.name_server.proxy_advertised_address;
+    if (options_.force || node.name != name_server_node || advertised.empty()
+        || advertised.starts_with(host_ + ":") || !node.is_active())
+      return {};
+    return find_old_proxy(connection(),
+                          host_ + ":" + std::to_string(node.former.name_server.listen_port));
   }
 
   result<cluster_report> look() {
@@ -245,6 +268,17 @@ private:
       const auto later = look();
       return later ? obstacle_to_stop(*later, host_, node.former) : later.sentence();
     });
+  }
+
+  /// `release`, and the drain of a proxy that cannot drain itself.
+  std::string prepare_stop(const rollout_node& node) {
+    if (auto why = release(node); !why.empty()) return why;
+    const auto proxy = old_proxy_in(node);
+    if (proxy.empty()) return {};
+    const std::chrono::seconds limit{
+      std::min(options_.timeout_seconds, old_proxy_drain_seconds_max)};
+    drain_old_proxy(connection(), proxy, limit);
+    return release(node); // another node may have failed meanwhile
   }
 
   /// Returns why it does not serve; empty: it does.
@@ -295,7 +329,7 @@ private:
   void update(const rollout_node& node) {
     const bool was_active = node.is_active();
     const bool waits = (was_active || options_.folder.empty()) && !options_.force;
-    if (const auto why = was_active && waits ? release(node) : ""; !why.empty())
+    if (const auto why = was_active && waits ? prepare_stop(node) : ""; !why.empty())
       fail(node.service() + " was not restarted, because " + why
            + ". See cafmq doctor, and repeat this; --force restarts it anyway");
     const bool can_roll_back =
@@ -319,6 +353,7 @@ private:
   client_config client_;
   std::vector<std::string> controllers_;
   security_folder files_{installed_config_folder, {}, service_user()};
+  std::optional<client> connection_;
   std::optional<admin> cluster_;
 };
 

@@ -50,6 +50,10 @@ bool is_deleted_at_stop(const fs::path& path, const std::string& service) {
   return exit_code_of(launch_process({.arguments = {"sh", "-c", query, service}})) == 0;
 }
 
+fs::path mounts_drop_in(const std::string& service) {
+  return fs::path{"/etc/systemd/system"} / (service + ".service.d") / "cafmq-mounts.conf";
+}
+
 } // namespace
 
 bool systemctl(std::vector<std::string> words, std::chrono::seconds limit) {
@@ -117,12 +121,18 @@ void require_mounts(const std::string& service, const settings& node) {
   std::ostringstream text;
   text << "# Written by cafmq cluster rollout.\n[Unit]\nRequiresMountsFor=" << std::quoted(path)
        << "\n";
-  const auto file =
-    fs::path{"/etc/systemd/system"} / (service + ".service.d") / "cafmq-mounts.conf";
+  const auto file = mounts_drop_in(service);
   if (fs::exists(file) && read_file(file) == text.str()) return;
   fs::create_directories(file.parent_path());
   security_folder{installed_config_folder, {}, std::nullopt}.write(
     file, text.str(), security_folder::secrecy::readable);
+  systemctl({"daemon-reload"});
+}
+
+void forget_mounts(const std::string& service) {
+  const auto file = mounts_drop_in(service);
+  if (!fs::remove(file)) return;
+  if (fs::is_empty(file.parent_path())) fs::remove(file.parent_path());
   systemctl({"daemon-reload"});
 }
 

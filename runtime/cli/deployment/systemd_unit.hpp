@@ -27,5 +27,7 @@ std::string unusable_paths(const settings& node, const std::string& file);
 
 /// Makes the service wait for the file system of its store.
 void require_mounts(const std::string& service, const settings& node);
+/// Undoes that. The drop-ins of the operator stay.
+void forget_mounts(const std::string& service);
 
 } // namespace cafmq::program
