@@ -442,8 +442,8 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       return writers_admitted{static_cast<std::int32_t>(topics.size())};
     },
     [=](const find_responsible_brokers& query) {
-      return find_responsible(self->state.routes, self->state.registrants, query.broker,
-                              self->clock().now());
+      return or_learner(self, find_responsible(self->state.routes, self->state.registrants,
+                                               query.broker, self->clock().now()));
     },
     [=](const find_registered_broker& at) {
       const auto& state = self->state;

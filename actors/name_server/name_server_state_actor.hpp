@@ -118,6 +118,8 @@ void begin_site(pointer self, const name_server_config& config, name_server_site
 /// Saves the site's role, and looks for the active site if no learner does.
 void review_site(pointer self);
 void update_forwarding(pointer self);
+/// No broker registers in the standby site, so a learner checks users there.
+caf::result<responsible_brokers> or_learner(pointer self, responsible_brokers registered);
 
 /// Probes the replicas, reports to the other name servers, and schedules the next round.
 void run_round(pointer self);

@@ -1,8 +1,10 @@
+#include <algorithm>
 #include <caf/actor_cast.hpp>
 #include <sstream>
 #include <utility>
 
 #include "actors/name_server/name_server_state_actor.hpp"
+#include "actors/rules/site_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -93,6 +95,25 @@ void update_forwarding(pointer self) {
     forwarding->turn_on(state.sites.active_name_server(now));
   else
     forwarding->turn_off();
+}
+
+caf::result<responsible_brokers> or_learner(pointer self, responsible_brokers registered) {
+  const auto& connector = self->state.readiness.connector;
+  if (!registered.brokers.empty() || !connector) return registered;
+  auto learners = self->state.sites.listing({}, self->clock().now()).replicas;
+  std::erase_if(learners, [](const site_replica& one) {
+    return one.site.empty() || one.role.is_active || !is_running(one);
+  });
+  if (learners.empty()) return registered;
+  const auto latest = std::ranges::min_element(learners, {}, &site_replica::silent_ms);
+  auto promise = self->make_response_promise<responsible_brokers>();
+  make_request(self, connector, caf::infinite, connect_broker{latest->address})
+    .then(
+      [=](const broker_link& link) mutable {
+        promise.deliver(responsible_brokers{{link.handle}, link.capabilities});
+      },
+      [=](const caf::error& why) mutable { promise.deliver(why); });
+  return promise;
 }
 
 } // namespace cafmq::name_server

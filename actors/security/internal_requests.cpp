@@ -3,12 +3,15 @@
 #include <charconv>
 
 #include "messages/remoting/signature.hpp"
+#include "messages/signature_check.hpp"
 
 namespace cafmq::gateway {
 
 namespace {
 
 using remoting::request_code;
+
+static_assert(internal_code{check_signature_code} == internal_code::check_signature);
 
 /// Before the names of the client's own fields in a `signature_check`.
 constexpr std::string_view signed_prefix = "signed.";

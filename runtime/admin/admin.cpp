@@ -19,6 +19,7 @@
 #include "runtime/admin/lag_requests.hpp"
 #include "runtime/admin/life_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
+#include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/operation_requests.hpp"
 #include "runtime/admin/replication_questions.hpp"
 #include "runtime/admin/reset_questions.hpp"
@@ -39,7 +40,8 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
   std::optional<missing_broker> forgotten;
   const auto& core = cluster.core();
   for (const auto& address : core.config().namesrv_addr) {
-    const auto link = cluster.ask<name_server_link>(core.connector(), connect_name_server{address});
+    const auto link = cluster.ask<name_server_link>(
+      core.connector(), connect_name_server{node_endpoint(cluster, address)});
     if (!link) continue;
     const auto known = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
     if (!known) continue;

@@ -185,6 +185,13 @@ def test_a_password_sees_two_sites_as_a_certificate_does(sites):
     for line in "cluster promote broker-a 2 --force", "site promote west":
         assert "needs a super user" in sites.run(f"{line} {manager}", code=1).stderr, line
 
+    sites.nodes[f"{WEST[2]}-broker-a"].kill()
+    wait_for(lambda: any("learnerOf" in line and line["silentMs"] > 4_000 for line in sites.show()), "a stopped learner")
+    forget = "cluster forget broker-a"
+    assert "authentication failed" in sites.run(f"{forget} --set secretKey=wrong", code=1).stderr
+    sites.run(forget)
+    wait_for(lambda: sum("learnerOf" in line for line in sites.show()) == 2, "two learners")
+
 
 @pytest.mark.parametrize("user", ["operator", "admin"])
 def test_a_planned_and_a_forced_site_move(sites, user):

@@ -29,6 +29,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/server_messages.hpp"
+#include "messages/signature_check.hpp"
 
 namespace cafmq {
 
@@ -162,6 +163,9 @@ caf::result<access_answer> take_access(pointer self, access_request& request) {
   if (request.code == tunnel_probe_code || request.code == announce_client_code
       || request.code == query_software_code || request.code == drain_proxy_code)
     return pass_to_tunnel_host(self, request);
+  // The standby's name servers have only learners to check a user.
+  if (request.code == check_signature_code && self->state.parts.counters->is_learner)
+    return ask_for_access(self, request);
   if (auto refused = check_duty(self->state, service::looking_up)) return refused;
   return ask_for_access(self, request);
 }
