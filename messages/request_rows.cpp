@@ -5,7 +5,6 @@
 #include <caf/type_erased_tuple.hpp>
 
 #include "messages/message_list.hpp"
-#include "messages/super_user_requests.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -26,7 +25,7 @@ constexpr request_row make_request_row() {
                   traits::receiver,
                   traits::required,
                   traits::handling,
-                  senders_of<Request>};
+                  traits::senders};
   if constexpr (!std::is_same_v<response, no_response>) {
     row.response_name = caf::type_name<response>::value;
     row.response = &detail::carried<response>::functions;

@@ -129,7 +129,7 @@ enum class request_senders : std::uint8_t {
   X(unregister_broker, no_response, name_server, none, audited, users, on_cluster(may_update))     \
   /* Decisions that can discard acknowledged messages */                                           \
   X(force_master, reign, broker_or_controller, none, audited, users, super_user())                 \
-  X(move_site, site_replica, broker, learners, plain, nodes, super_user())                         \
+  X(move_site, site_replica, broker, learners, audited, users, super_user())                       \
   /* Other requests with a capability */                                                           \
   X(describe_log, log_description, broker, metadata_log, plain, nodes, nothing())                  \
   X(send_ordered, send_receipt, broker, queue_layouts, plain, nodes, nothing())                    \

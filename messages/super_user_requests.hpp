@@ -4,11 +4,9 @@
 
 #include "messages/request_table.hpp"
 
-// With the permission `super_user()`, a super user may send a request as an operator may, even if
-// it is otherwise for nodes. The audit log then names the user.
-
 namespace cafmq {
 
+/// Whether the permission of its row is `super_user()`.
 template <class Request>
 inline constexpr bool needs_super_user = false;
 
@@ -19,9 +17,5 @@ inline constexpr bool needs_super_user = false;
 CAFMQ_REQUESTS(CAFMQ_NEEDS_SUPER_USER)
 #undef CAFMQ_NEEDS_SUPER_USER
 // NOLINTEND(bugprone-macro-parentheses)
-
-template <class Request>
-inline constexpr auto senders_of =
-  needs_super_user<Request> ? request_senders::users : request_traits<Request>::senders;
 
 } // namespace cafmq

@@ -17,6 +17,7 @@
 #include "messages/codec/group_json.hpp"
 #include "messages/lag.hpp"
 #include "messages/operations.hpp"
+#include "messages/sites.hpp"
 
 namespace cafmq {
 
@@ -90,6 +91,11 @@ std::string change_text(const promote_member& request) {
 
 std::string change_text(const switch_master& request) {
   return change_text(promote_member{request.broker, request.successor});
+}
+
+std::string change_text(const move_site& order) {
+  return std::string{order.is_active ? "promote" : "demote"} + " this site in generation "
+         + std::to_string(order.generation);
 }
 
 std::string change_text(const force_master& request) {

@@ -23,6 +23,7 @@ std::string change_text(const remove_group_topic& request);
 std::string change_text(const promote_member& request);
 std::string change_text(const switch_master& request);
 std::string change_text(const force_master& request);
+std::string change_text(const move_site& order);
 std::string change_text(const admit_writers& request);
 std::string change_text(const unregister_broker& request);
 std::string change_text(const change_settings& request);

@@ -100,7 +100,6 @@ access_needs to_list(const topic_name& topic) {
 /// Whether a row's permission is the one that is checked. A name server can only ask a broker for
 /// Update on the cluster.
 constexpr bool is_enforced(request_receiver to, request_senders from, std::string_view permission) {
-  if (permission == "super_user()") return to != request_receiver::name_server;
   if (from != request_senders::users) return permission == "nothing()";
   return to != request_receiver::name_server || permission == "on_cluster(may_update)";
 }

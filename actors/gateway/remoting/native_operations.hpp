@@ -4,27 +4,25 @@
 #include <type_traits>
 
 #include "actors/rules/change_text.hpp"
-#include "actors/security/site_orders.hpp"
 #include "messages/remoting/native_request.hpp"
-#include "messages/super_user_requests.hpp"
+#include "messages/request_table.hpp"
 
 namespace cafmq::gateway {
 
 /// Whether the session of `Server` takes it in a `request_code::native_request`. A broker also
 /// takes the requests for its controllers.
 template <request_receiver Server, class Request>
-inline constexpr bool is_native_operation = senders_of<Request> != request_senders::nodes
-                                            && (request_traits<Request>::receiver
-                                                == request_receiver::name_server)
-                                                 == (Server == request_receiver::name_server);
+inline constexpr bool
+  is_native_operation = request_traits<Request>::senders != request_senders::nodes
+                        && (request_traits<Request>::receiver == request_receiver::name_server)
+                             == (Server == request_receiver::name_server);
 
 template <request_receiver Server, class Request, class Serve>
 bool serve_if_named([[maybe_unused]] std::string_view type, [[maybe_unused]] const Serve& serve) {
   if constexpr (is_native_operation<Server, Request>) {
-    static_assert(
-      (request_traits<Request>::handling == request_handling::audited || needs_super_user<Request>)
-        == administrative_change<Request>,
-      "a request has a change_text exactly if its row says audited or super_user()");
+    static_assert((request_traits<Request>::handling == request_handling::audited)
+                    == administrative_change<Request>,
+                  "a request has a change_text exactly if its row says audited");
     if (type == remoting::native_type<Request>) {
       serve(std::type_identity<Request>{});
       return true;

@@ -9,6 +9,8 @@
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
 #include "messages/server_messages.hpp"
+#include "messages/sites.hpp"
+#include "messages/super_user_requests.hpp"
 
 namespace cafmq::gateway {
 

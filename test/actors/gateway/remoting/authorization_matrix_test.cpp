@@ -18,6 +18,8 @@
 #include "messages/remoting/signature.hpp"
 #include "messages/request_rows.hpp"
 #include "messages/server_messages.hpp"
+#include "messages/sites.hpp"
+#include "messages/super_user_requests.hpp"
 #include "support/virtual_cluster.hpp"
 
 namespace authorization_matrix_test {
