@@ -211,8 +211,8 @@ void commit_log_state::clean() {
   const auto hour = cleans_at_any_hour ? any_delete_hour : parts.local_hour(parts.clock());
   if (store().next_begin(time, hour).value > 0 && has_inherited_delays(*this))
     store().keep_local_from({0});
-  // D23: only the master knows all pops, so only it decides what expires.
-  const bool decides = has_led || !position_source;
+  // D23: only the master knows all pops, so only it decides what expires, while it can log that.
+  const bool decides = (has_led && may_store()) || !position_source;
   const auto job = store().begin_clean(time, hour, consumers,
                                        decides ? std::nullopt : std::optional{master_expiry});
   sealing = std::make_unique<sealing_round>(
