@@ -35,7 +35,7 @@ class Target:
     def send_frame(self, queue: int = 0, opaque: int = 1) -> bytes:
         fields = signed({"a": "writers", "b": self.topic, "e": str(queue), "f": "0", "g": "1", "h": "0"}, BODY, self.user)
         header = json.dumps({"code": SEND_MESSAGE, "language": "OTHER", "version": 0, "opaque": opaque, "flag": 0,
-                             "extFields": fields}).encode()
+                             "extFields": fields}, separators=(",", ":")).encode()  # compact, as in the official clients
         return struct.pack(">II", 4 + len(header) + len(BODY), len(header)) + header + BODY
 
 
