@@ -19,7 +19,7 @@ send_admission::permit send_admission::admit(std::string_view broker, time_point
   constexpr int cohorts_per_target = 32;
   auto& sends = window_of(broker);
   collect(sends, now);
-  if (backlog_ > target()) return nullptr;
+  if (is_input_stale()) return nullptr;
   if (now < sends.limited_until && sends.open >= sends.open_max) {
     sends.limited_until = now + timeout_;
     return nullptr;
@@ -53,8 +53,11 @@ void send_admission::collect(window& sends, time_point now) const {
     // Little's law: all that was open with it has completed within its latency.
     const auto completed = static_cast<duration::rep>(done.ahead + done.count);
     sends.open_max = open_sends_min + static_cast<std::size_t>(target() * completed / latency);
+    // A queue that grows fast is too long well before its first late response.
+    const bool is_late =
+      latency > target() || (latency > target() / 4 && sends.open > sends.open_max);
     // With nothing left open, the client may merely have paused.
-    if (latency <= target() || sends.open == 0)
+    if (!is_late || sends.open == 0)
       sends.late_since.reset();
     else if (!sends.late_since)
       sends.late_since = now;

@@ -34,6 +34,8 @@ public:
 
   /// For each input of the session. `backlog` is as in `client_input`.
   void note_input(time_point now, duration backlog);
+  /// `admit` would refuse each send of the last input, so they need not be parsed.
+  bool is_input_stale() const { return is_on() && backlog_ > target(); }
   /// Null: refuse the send with `overload_error`. Pre: `is_on`.
   permit admit(std::string_view broker, time_point now);
   /// For `send_batch::deadline`, of a send in the last input.

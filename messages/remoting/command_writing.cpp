@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstring>
 
 #include "messages/codec/big_endian.hpp"
@@ -16,7 +17,10 @@ void put(std::vector<char>& out, std::string_view text) {
 void put_quoted(std::vector<char>& out, std::string_view text) {
   constexpr std::string_view digits = "0123456789abcdef";
   out.push_back('"');
-  for (const char c : text) {
+  const auto* const escaped = std::ranges::find_if(
+    text, [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20; });
+  put(out, {text.begin(), escaped});
+  for (const char c : std::string_view{escaped, text.end()}) {
     const auto code = static_cast<unsigned char>(c);
     if (c == '"' || c == '\\') {
       out.push_back('\\');

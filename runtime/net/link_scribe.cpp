@@ -228,8 +228,11 @@ std::size_t bytes_being_written(caf::io::scribe& link) {
 }
 
 bool has_unread_bytes(caf::io::scribe& link) {
+  // A large read may have emptied a full receive buffer, which a blocked sender then refills.
+  constexpr std::size_t large_turn_bytes = std::size_t{16} * 1024;
+  const auto& transport = static_cast<link_scribe&>(link).policy();
   int bytes = 0;
-  return !static_cast<link_scribe&>(link).policy().is_drained()
+  return (!transport.is_drained() || transport.turn_bytes() >= large_turn_bytes)
          && ::ioctl(basp_scribe::socket_of(link.hdl()), FIONREAD, &bytes) == 0 && bytes > 0;
 }
 

@@ -165,6 +165,17 @@ time_point deadline_of(std::chrono::milliseconds timeout, time_point now) {
   return now + timeout - std::min<std::chrono::milliseconds>(timeout / 10, 100ms);
 }
 
+/// Under overload most calls end here, so the response is built once.
+void refuse_for_overload(pointer self, stream_id stream) {
+  thread_local const auto response = [] {
+    pb::StatusResponse result;
+    write(*result.mutable_status(), verdict_of(overload_error()));
+    return result;
+  }();
+  write_to(self, stream, response);
+  finish(self, stream);
+}
+
 void take_input(pointer self, const client_input& input) {
   auto& session = self->state;
   if (session.is_closed) return;
@@ -273,6 +284,9 @@ void serve(pointer self, call_event event, std::shared_ptr<memory_lease> memory)
   const bool is_stream = is_telemetry(headers);
   if (event.is_end && is_stream) return finish(self, stream);
   if (event.is_end) return finish(self, stream, call_status::internal, "the call has no request");
+  if (session.admission.is_input_stale() && found->name == "SendMessage"
+      && session.parts->refusal.empty())
+    return refuse_for_overload(self, stream);
   const auto timeout =
     is_stream ? settings_limit : std::min(headers.timeout.value_or(call_limit), call_limit);
   call to{stream,

@@ -55,6 +55,10 @@ TEST_CASE("send_admission: at three times its capacity, a broker stays busy and 
   }
 }
 
+TEST_CASE_FIXTURE(model, "send_admission: a fast-growing queue is limited before sends time out") {
+  CHECK(run(10s, 5, 1).slowest < 3s);
+}
+
 TEST_CASE_FIXTURE(model, "send_admission: a stall and a burst cause no refusal") {
   CHECK(run(2s, 1, 0).refused == 0);
   CHECK(run(2s, 1, 10).refused == 0);
@@ -77,8 +81,10 @@ TEST_CASE_FIXTURE(model, "send_admission: an overloaded broker does not limit an
 
 TEST_CASE_FIXTURE(model, "send_admission: the wait in the socket counts") {
   admission.note_input(now, 501ms);
+  CHECK(admission.is_input_stale());
   CHECK_FALSE(admission.admit("a", now));
   admission.note_input(now, 500ms);
+  CHECK_FALSE(admission.is_input_stale());
   CHECK(admission.admit("a", now));
   CHECK(admission.deadline() == now + 2'500ms);
 }
