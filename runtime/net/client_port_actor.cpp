@@ -18,6 +18,7 @@
 #include "runtime/net/client_connection_actor.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/link_doorman.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -150,6 +151,11 @@ caf::behavior client_acceptor(io::broker* self, const client_terms_ptr& terms) {
 client_port make_client_port(caf::actor_system& system, std::shared_ptr<tls_terms> tls,
                              gateway::session_maker make, grpc_session_maker make_grpc,
                              site_port sites) {
+  // Client loops outnumber the threads of leases, log and replication, and would starve them. This
+  // way the excess waits in the sockets, where it can still be refused.
+  if (tls->send_timeout().count() > 0)
+    for (auto* loop : client_loops(system))
+      dynamic_cast<event_loop&>(*loop).lower_priority();
   client_port result;
   auto terms = std::make_shared<client_terms>();
   terms->tls = std::move(tls);

@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <system_error>
+#include <unistd.h>
 #include <utility>
 
 #include "runtime/system/actor_system.hpp"
@@ -26,6 +27,12 @@ constexpr std::chrono::nanoseconds deferred_time_per_turn_max = std::chrono::mil
 thread_local event_loop* loop_of_thread = nullptr;
 /// Set while the thread handles socket events. It looks for jobs afterwards, and needs no wake-up.
 thread_local const event_loop* loop_being_polled = nullptr;
+
+/// On Linux each thread has its own nice value. If a sandbox forbids the change, it stays.
+void lower_thread_priority() {
+  constexpr int nice_increment = 8; // a sixth of the usual weight
+  [[maybe_unused]] thread_local const int once = ::nice(nice_increment);
+}
 
 int open_eventfd() {
   const int fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -108,6 +115,7 @@ bool event_loop::await_vacancy() {
 /// Until the loop ends, or this thread loses it.
 void event_loop::serve() {
   for (;;) {
+    if (has_low_priority_) lower_thread_priority();
     for (int round = 0; round < rounds_per_turn_max && has_jobs(); ++round)
       if (!run_round()) return;
     if (!run_deferred()) return;

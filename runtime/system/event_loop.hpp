@@ -73,6 +73,10 @@ public:
   /// call it.
   void expect_response() { expects_response_ = true; }
 
+  /// From its next turn on, the loop's threads yield to others when cores are short. Any thread may
+  /// call it.
+  void lower_priority() { has_low_priority_ = true; }
+
   /// Of the native links in this loop.
   const std::shared_ptr<link_backlog>& backlog() const { return backlog_; }
 
@@ -140,6 +144,7 @@ private:
   wake_event wake_{*this};
   std::optional<timer_event> timers_;
   std::atomic<bool> expects_response_{false};
+  std::atomic<bool> has_low_priority_{false};
   busy_poll busy_poll_;
   client_read_budget client_budget_;
   std::deque<std::function<void()>> deferred_;

@@ -1,11 +1,14 @@
+#include <algorithm>
 #include <caf/io/middleman.hpp>
 #include <doctest/doctest.h>
 #include <future>
 #include <set>
+#include <sys/resource.h>
 #include <thread>
 #include <utility>
 
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq::test::socket_host_test {
@@ -44,6 +47,28 @@ TEST_CASE("socket_host: each loop has its own thread, and is the home of what st
     CHECK(home.get() == loop);
   }
   CHECK(threads.size() == 5);
+}
+
+TEST_CASE("socket_host: a loop lowers its priority once, and that of no other thread") {
+  auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 2});
+  const auto nice_of = [](caf::io::network::multiplexer* loop) {
+    const auto value = std::make_shared<std::promise<int>>();
+    auto result = value->get_future();
+    // A socket would begin a new turn. So do more steps than one turn runs.
+    const auto step = [=](const auto& again, int left) -> void {
+      if (left == 0) return value->set_value(::getpriority(PRIO_PROCESS, 0));
+      loop->post([=] { again(again, left - 1); });
+    };
+    step(step, 100);
+    return result.get();
+  };
+  const int usual = ::getpriority(PRIO_PROCESS, 0);
+  auto* lowered = client_loops(*system).front();
+  CHECK(nice_of(lowered) == usual);
+  dynamic_cast<event_loop&>(*lowered).lower_priority();
+  CHECK(nice_of(lowered) == std::min(usual + 8, 19));
+  CHECK(nice_of(link_loops(*system).front()) == usual);
+  CHECK(nice_of(&system->middleman().backend()) == usual);
 }
 
 TEST_CASE("socket_host: a system that an application has made has its sockets' own loop") {
