@@ -26,6 +26,7 @@
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/client_connection_state_actor.hpp"
+#include "runtime/net/client_reading_actor.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/site_forwarder_actor.hpp"
 #include "runtime/system/event_loop.hpp"
@@ -53,8 +54,6 @@ namespace io = caf::io;
 using gateway::client_input;
 using gateway::client_output;
 
-constexpr std::size_t read_bytes_max = std::size_t{16} * 1024;
-constexpr std::size_t large_read_bytes = std::size_t{256} * 1024; // of a frame that is much longer
 /// What a session works on, beyond which its client waits.
 constexpr std::size_t open_bytes_max = std::size_t{8} * 1024 * 1024;
 /// What a client may leave unread. It gets at most so much more, as it has asked for already.
@@ -161,7 +160,8 @@ void adjust_reading(connection_pointer self) {
     return evict(self);
   grant_permits(self);
   const auto room = state.terms->memory->is_tight() ? tight_open_bytes_max : open_bytes_max;
-  const bool is_full = state.open_bytes > room || state.unread_bytes > room;
+  const bool is_full =
+    state.open_bytes > room || state.unread_bytes > room || client_reading::pause_for_links(self);
   if (is_full == state.is_halted) return;
   state.is_halted = is_full;
   if (is_full)
@@ -317,17 +317,10 @@ void take_frames(connection_pointer self, std::vector<char> frames) {
   take_output(self, refusals);
 }
 
-/// The buffer grows with what has arrived, not with what a frame announces.
-void size_next_read(connection_pointer self, std::size_t received, std::size_t most) {
-  auto& size = self->state.read_bytes;
-  if (received >= size) size *= 4;
-  size = std::min(size, received < size / 16 ? read_bytes_max : most);
-  self->configure_read(self->state.socket, io::receive_policy::at_most(size));
-}
-
 void take_bytes(connection_pointer self, const std::vector<char>& received) {
   auto& state = self->state;
   state.is_heard = true;
+  state.last_read_bytes = received.size();
   // Room for the whole frame saves copying it, and is in proportion to what has arrived.
   const auto expected = std::clamp(state.cutter.missing(), received.size(), 8 * received.size());
   auto& said = state.cutter.input(expected);
@@ -342,14 +335,12 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   if (!state.is_grpc && !said.empty())
     state.is_grpc = !state.is_learner() && said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
-    size_next_read(self, received.size(), large_read_bytes);
+    client_reading::size_next_read(self, received.size(), client_reading::large_read_bytes);
     return take_grpc_bytes(self, std::exchange(said, {}));
   }
   auto frames = state.cutter.take({});
   if (!frames) return disconnect_unreadable(self, frames.error());
-  // Not far beyond a large frame, because what follows it is copied once more.
-  size_next_read(self, received.size(),
-                 std::clamp(state.cutter.missing(), read_bytes_max, large_read_bytes));
+  client_reading::size_next_read(self, received.size(), client_reading::frame_read_limit(state));
   if (frames->empty()) return adjust_reading(self);
   take_frames(self, std::move(*frames));
 }
@@ -370,7 +361,7 @@ void take_or_defer(connection_pointer self, const std::vector<char>& received) {
     loop->defer(notifier<handshake_due>(self));
   }
   state.hello.insert(state.hello.end(), received.begin(), received.end());
-  if (state.hello.size() > read_bytes_max) begin_handshake(self);
+  if (state.hello.size() > client_reading::read_bytes_max) begin_handshake(self);
 }
 
 /// Takes the PROXY header off the first bytes, if there is one.
@@ -456,6 +447,11 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
         notification.buf = std::vector<char>{};
     },
     [=](handshake_due) { begin_handshake(self); },
+    [=](read_pause_over) {
+      self->state.has_pause_timer = false;
+      self->state.last_read_bytes = 0;
+      adjust_reading(self);
+    },
     [=](connection_evicted) { evict(self); },
     [=](connection_displaced) { displace(self); },
     [=](permit_returned) {

@@ -38,6 +38,7 @@ struct client_connection_state : client_admission {
   bool has_spoken = false;
   std::optional<bool> is_grpc; ///< by the first byte, after decryption
   std::size_t read_bytes = client_read_bytes_min;
+  std::size_t last_read_bytes = 0; ///< 0 after a pause for the links
   std::size_t heartbeat_bytes = 0; ///< the largest; a session may keep one to repeat it
   std::size_t open_bytes = 0;
   std::size_t unread_bytes = 0;
@@ -45,6 +46,7 @@ struct client_connection_state : client_admission {
   bool is_direct = false;    ///< it has asked not to be
   bool has_proxy_session = false;
   bool is_halted = false;
+  bool has_pause_timer = false;
   bool is_heard = true; ///< since the last look
 
   /// Takes a `direct_connection_frame` off the first bytes. False: they are too few to tell.
