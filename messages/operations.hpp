@@ -44,8 +44,9 @@ struct broadcast_subscription {
   group_name group;
   client_id client;
   topic_name topic;
+  wall_time_ms since = 0; ///< when the broker first recorded it; 0: unknown
 };
-CAFMQ_INSPECT(broadcast_subscription, group, client, topic)
+CAFMQ_INSPECT(broadcast_subscription, group, client, topic, since)
 
 struct broadcast_member_list {
   std::vector<broadcast_subscription> subscriptions; ///< also of members that are offline

@@ -94,9 +94,9 @@ TEST_CASE_FIXTURE(broadcast_stage,
 TEST_CASE_FIXTURE(live_testing::live_stage,
                   "added queues: a broker can learn late of a broadcasting member") {
   const queue_position start{{{"orders"}, {0}}, {0}}, end{start.queue, {3}};
-  const auto is_sent_back = [&](const char* client) {
+  const auto is_sent_back = [&](const char* client, wall_time_ms since = 0) {
     const auto store = caf::actor_cast<caf::actor>(metadata_store("a"));
-    system.send(store, add_broadcast_queues{{"caches"}, {client}, {start}});
+    system.send(store, add_broadcast_queues{{"caches"}, {client}, {start}, since});
     const auto checked =
       system.ask<broadcast_start_checked>(store, check_broadcast_start{{"caches"}, {client}, end});
     REQUIRE(checked);
@@ -106,6 +106,26 @@ TEST_CASE_FIXTURE(live_testing::live_stage,
   CHECK(is_sent_back("late"));
   restart(); // as for an upgrade, after which no member may start over
   CHECK_FALSE(is_sent_back("of an earlier release"));
+  CHECK_FALSE(is_sent_back("recorded since the upgrade", clock("a")()));
+  CHECK(is_sent_back("older than the topic", clock("a")() - 3'600'000));
+}
+
+TEST_CASE_FIXTURE(broadcast_stage, "added queues: a restarted broadcasting member keeps its age") {
+  const auto listed_after_join = [&](const char* client) {
+    join(client);
+    system.advance(3s);
+    const auto list = system.ask<broadcast_member_list>(
+      caf::actor_cast<caf::actor>(metadata_store("a")), list_broadcast_members{});
+    REQUIRE(list);
+    REQUIRE(list->subscriptions.size() == 1);
+    CHECK(list->subscriptions.front().client.value == client);
+    return list->subscriptions.front().since;
+  };
+  const auto before = clock("a")();
+  const auto since = listed_after_join("host@1#1");
+  CHECK(since >= before);
+  restart();
+  CHECK(listed_after_join("host@2#2") == since);
 }
 
 } // namespace cafmq::broadcast_progress_test

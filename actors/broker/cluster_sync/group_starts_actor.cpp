@@ -49,8 +49,8 @@ void start_broadcaster(caf::event_based_actor* self, const group_start_job& job,
                        const broadcast_subscription& member) {
   const auto store = caf::actor_cast<typed_handle<void(add_broadcast_queues)>>(job.metadata_store);
   if (const auto* topic = topic_among(job.topics, member.topic))
-    self->anon_send(
-      store, add_broadcast_queues{member.group, member.client, added_queues(nullptr, *topic)});
+    self->anon_send(store, add_broadcast_queues{member.group, member.client,
+                                                added_queues(nullptr, *topic), member.since});
 }
 
 void start_broadcasters(caf::event_based_actor* self, const group_start_job& job,

@@ -20,13 +20,17 @@ checked_reader unread_row(const group_name& group, const client_id& client,
   return {group, queue, client, true, added_queue_unread};
 }
 
-/// A topic from long before this process may date from a release that did not record its readers.
-/// They would be sent back to messages that they have consumed.
-bool is_new_topic(const metadata_store_state& state, const topic_name& topic) {
+/// A member that was recorded after the topic's creation may still be older, since release 1.3
+/// recorded none. It is sent back only in a recent topic, where it cannot have consumed much.
+bool is_younger_than_member(const metadata_store_state& state, const topic_name& topic,
+                            wall_time_ms member_since) {
   constexpr wall_time_ms restart_margin = 600'000;
   const auto& topics = state.parts.tables.topics();
   const auto found = topics.find(topic);
-  return found != topics.end() && found->second.created > state.started_at - restart_margin;
+  if (found == topics.end()) return false;
+  const auto created = found->second.created;
+  return (member_since > 0 && created > member_since)
+         || created > state.started_at - restart_margin;
 }
 
 /// A pull from the start of the queue marks it as read.
@@ -46,7 +50,7 @@ broadcast_member_list all_broadcasters(pointer self) {
   broadcast_member_list result;
   for (const auto& row : self->state.parts.tables.cuts().snapshot().readers)
     if (row.queue.id == membership_queue)
-      result.subscriptions.push_back({row.group, row.client, row.queue.topic});
+      result.subscriptions.push_back({row.group, row.client, row.queue.topic, row.cut_epoch});
   return result;
 }
 
@@ -75,12 +79,12 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
   cut_changes rows;
   for (const auto& one : request.added)
     if (auto row = unread_row(request.group, request.client, one.queue);
-        is_new_topic(state, one.queue.topic) && table.find(row) == nullptr)
+        is_younger_than_member(state, one.queue.topic, request.since) && table.find(row) == nullptr)
       rows.readers.push_back(std::move(row));
   change(self, std::move(rows));
   // These members have found the queue before this broker knew of them.
   std::erase_if(state.broadcast_starts, [&](const check_broadcast_start& early) {
-    if (!skips_unread_queue(self, early)) return false;
+    if (early.client != request.client || !skips_unread_queue(self, early)) return false;
     if (const auto session = caf::actor_cast<typed_handle<void(group_moved)>>(early.session))
       self->send(session, group_moved{early.group, {{early.start.queue, {0}}}});
     return true;
@@ -90,7 +94,7 @@ void note_added_queues(pointer self, const add_broadcast_queues& request) {
 broadcast_start_checked check_start(pointer self, const check_broadcast_start& request) {
   auto& state = self->state;
   const bool skips = skips_unread_queue(self, request);
-  if (!skips && is_new_topic(state, request.start.queue.topic)) {
+  if (!skips) {
     if (state.broadcast_starts.size() >= broadcast_starts_max) state.broadcast_starts.pop_front();
     state.broadcast_starts.push_back(request);
   }

@@ -117,8 +117,18 @@ broadcast_members broadcasters_of(pointer self, const group_name& group) {
 }
 
 void save_broadcaster(pointer self, const save_broadcast_member& joined) {
-  if (self->state.role != metadata_role::following)
-    change(self, changes_after_join(broadcasters_of(self, joined.group), joined));
+  if (self->state.role == metadata_role::following) return;
+  const auto& parts = self->state.parts;
+  auto rows = changes_after_join(broadcasters_of(self, joined.group), joined);
+  // The ended rows come first. The rows that replace them keep their time.
+  std::map<topic_name, wall_time_ms> since;
+  for (auto& row : rows.readers) {
+    if (row.cut_epoch != membership_ended)
+      row.cut_epoch = since.emplace(row.queue.topic, parts.clock()).first->second;
+    else if (const auto* former = parts.tables.cuts().find(row))
+      since[row.queue.topic] = former->cut_epoch;
+  }
+  change(self, std::move(rows));
 }
 
 /// The successor gets what has gathered with the log. What follows would only be truncated.

@@ -14,7 +14,8 @@
 
 namespace cafmq {
 
-/// A member is logged as a `checked_reader` of this queue in each of its topics.
+/// A member is logged as a `checked_reader` of this queue in each of its topics. That row's
+/// `cut_epoch` is the time at which it subscribed.
 inline constexpr queue_id membership_queue{-1};
 /// The `cut_epoch` that removes such a row.
 inline constexpr std::int64_t membership_ended = -1;
@@ -54,6 +55,7 @@ struct add_broadcast_queues {
   group_name group;
   client_id client;
   std::vector<queue_position> added{};
+  wall_time_ms since = 0; ///< as in `broadcast_subscription`
 };
 
 broadcast_members broadcast_members_in(const cut_changes& of_group);
