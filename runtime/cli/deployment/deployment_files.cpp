@@ -97,7 +97,10 @@ resolvers dns
 
 std::string haproxy_servers(const std::string& host, int port) {
   const auto address = " " + at_port(host, port);
-  if (is_ipv4(host)) return "  server " + host + address + "\n";
+  // Both ports have the same check, which costs a TLS handshake. Each server resolves a name
+  // itself.
+  const auto check = port == proxy_port ? "" : " no-check track cafmq-remoting/" + host;
+  if (is_ipv4(host)) return "  server " + host + address + check + "\n";
   return "  server " + host + address + " resolvers dns resolve-prefer ipv4 init-addr none\n"
          + "  server " + host + "_system" + address + " backup init-addr libc,none\n";
 }
