@@ -144,9 +144,12 @@ void name_server_choice::tick() {
     lose();
   use_spare();
   dial();
-  // A silent name server must not use up the time of a request that waits for any.
-  if (is_dialing_ && now() >= next_other_dial_ && others_dialed_ + 1 < addresses_.size())
-    dial_at(index_ + ++others_dialed_);
+  // Silent name servers, such as those of a lost site, must not use up the time of a request that
+  // waits for any. So all are dialed within two pauses, however many there are.
+  if (is_dialing_ && now() >= next_other_dial_)
+    for (auto left = addresses_.size() / 2; left > 0 && others_dialed_ + 1 < addresses_.size();
+         --left)
+      dial_at(index_ + ++others_dialed_);
   check_readiness();
 }
 
