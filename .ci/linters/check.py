@@ -2,6 +2,7 @@
 
 import argparse
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -41,6 +42,13 @@ def go_vet(files: list[str]) -> bool:
     return all([subprocess.run(["go", "vet", "."], cwd=folder, check=False).returncode == 0 for folder in folders])
 
 
+def actionlint(files: list[str]) -> bool:
+    if not shutil.which("actionlint"):
+        print("skipped: actionlint, because neither it nor micromamba is installed")
+        return True
+    return command("actionlint")(files)
+
+
 def linters() -> dict[str, tuple[Linter, list[str]]]:
     languages = {path: sources.language(path) for path in sources.all_files()}
     exempt = sources.exempt_files()
@@ -53,6 +61,7 @@ def linters() -> dict[str, tuple[Linter, list[str]]]:
         "ruff": (command("ruff", "check", "--quiet", "--no-cache", "--config=.ci/linters/ruff.toml"), new("python")),
         "mypy": (mypy, [path for path in new("python") if not path.startswith("test/")]),
         "shellcheck": (command("shellcheck", "--external-sources"), new("shell")),
+        "actionlint": (actionlint, [path for path in languages if path.startswith(".github/workflows/")]),
         "eslint": (command("eslint", "--max-warnings=0", "--config=.ci/linters/eslint.config.cjs"), new("javascript")),
         "checkstyle": (command("checkstyle", "-c", ".ci/linters/checkstyle.xml"), new("java")),
         "gofmt": (gofmt, new("go")),

@@ -10,6 +10,15 @@ permissions:
   contents: read
 
 jobs:
+  # .ci/lint skips actionlint in the container of `check`, which has no micromamba.
+  workflows:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
