@@ -52,7 +52,7 @@ CASES = [*(Case(event, path, 500, ROUTE_POLL_SECONDS if (event, path) == ("hand-
 
 def client_program(path: str) -> list[str]:
     if path == "grpc":
-        return list(compiled_java(PEERS / "GrpcStory.java", rocketmq_proxy.jars(*rocketmq_proxy.SDK)))
+        return list(compiled_java(PEERS / "GrpcFailover.java", rocketmq_proxy.jars(*rocketmq_proxy.SDK)))
     return list(compiled_java(PEERS / "RocketMqStory.java", REMOTING_JARS))
 
 

@@ -8,7 +8,7 @@ import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
 /** RocketMqStory with Apache's gRPC SDK and its default settings: the same arguments and output. A reader never exits. */
-public class GrpcStory {
+public class GrpcFailover {
     static final ClientServiceProvider SDK = ClientServiceProvider.loadService();
 
     public static void main(String[] arguments) throws Exception {
