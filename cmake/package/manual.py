@@ -112,7 +112,7 @@ def read_option(entry: Entry) -> Option:
     match = re.fullmatch(r"(.*?)(?:(?<!KEY)(?<!NAME)(?<!TAG)=(\S+))?(?: \.\.\.)?", value)
     assert match, entry.name
     value, preset = match.groups()
-    if " ..." in rest:
+    if " ..." in rest and not entry.text.endswith("repeatable"):
         notes.append("Can be repeated.")
     limits = re.search(r":\w+ in \[(\S+) - (\S+)\]", value)
     if limits:
