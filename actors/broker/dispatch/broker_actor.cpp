@@ -222,7 +222,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     [=](access_request& request) { return take_access(self, request); },
     [=](const watch_topics& wanted) { take_watch(self, wanted); },
     [=](const topic_route_changed& news) { take_route(self, news.route); },
-    while_serving(self, service::writing, take_due),
+    while_serving(self, service::storing, take_due),
     [=](const get_group_settings& request) { return list_settings(self->state, request); },
     [=](const get_recent_traffic& request) { return traffic_of(self, request); },
     [=](const get_group_config& request) { return config_of(self->state, request.group); },

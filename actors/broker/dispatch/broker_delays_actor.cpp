@@ -24,7 +24,7 @@ std::shared_ptr<delay_desk> make_delay_desk() { return std::make_shared<delay_de
 void tend_delays(pointer self) {
   auto& broker = self->state;
   auto& desk = *broker.delays;
-  if (duty_of(broker) != broker_duty::leading) return end_delays(self);
+  if (check_duty(broker, service::storing)) return end_delays(self);
   desk.deliverers.resize(broker.parts.make_delays.size());
   for (std::size_t i = 0; i < desk.deliverers.size(); ++i) {
     auto& one = desk.deliverers[i];

@@ -16,6 +16,7 @@
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
+#include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/shared/cut_table.hpp"
@@ -42,6 +43,8 @@ struct duty_desk {
   change_duty now;           ///< as it was last changed
   /// Consumer groups may live here. After a change they end in good order first.
   bool leads_groups = false;
+  /// Closing thousands of groups for a handover takes seconds, and sends do not depend on them.
+  bool stores_while_closing = false;
   std::deque<change> changes; ///< the first is under way
   std::vector<copy> copies;   ///< came while groups had their own progress here
   std::optional<caf::actor_clock::time_point> groups_ended;
@@ -175,8 +178,12 @@ void begin_change(pointer self) {
   auto& desk = *self->state.duty;
   const auto wanted = desk.changes.front().wanted;
   if (is_for_groups(wanted.duty) && !desk.leads_groups) return begin_groups(self, wanted);
+  desk.stores_while_closing =
+    desk.now.duty == broker_duty::leading && wanted.duty == broker_duty::pausing
+    && self->state.config.drain_to.empty() && timer_target(self->state).empty();
   set_duty(self, wanted);
   const auto finish = [=] {
+    self->state.duty->stores_while_closing = false;
     tell_role(self, wanted.duty, [=](metadata_role_changed&) { end_change(self); });
   };
   if (is_for_groups(wanted.duty) || !desk.leads_groups) return finish();
@@ -241,7 +248,7 @@ void begin_duty(pointer self) {
 void end_duty(pointer self, const caf::error& why) {
   auto& desk = *self->state.duty;
   desk.now.duty = broker_duty::joining;
-  desk.leads_groups = false;
+  desk.leads_groups = desk.stores_while_closing = false;
   tell_tunnel_host(self);
   desk.tunnel_host = nullptr;
   if (desk.keeper) {
@@ -278,6 +285,8 @@ caf::error check_duty(const state& broker, service wanted) {
   const auto duty = duty_of(broker);
   auto may = duty == broker_duty::leading;
   if (wanted == service::groups) may = broker.duty->leads_groups;
+  if (wanted == service::storing) // a further change means that its epoch is over
+    may = may || (broker.duty->stores_while_closing && broker.duty->changes.size() == 1);
   if (wanted == service::looking_up) may = !broker.parts.counters->is_learner;
   if (wanted == service::reading)
     may = may || duty == broker_duty::pausing || duty == broker_duty::acting

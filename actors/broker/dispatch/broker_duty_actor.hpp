@@ -11,10 +11,11 @@ namespace cafmq::front_door {
 
 /// What a broker does only while that is its duty.
 enum class service : std::uint8_t {
-  writing,    ///< sends, and changes of topics and groups: the master
+  writing,    ///< changes of topics, groups and transactions: the master
   groups,     ///< consumer groups: the master, or who stands in for it
   reading,    ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
   looking_up, ///< messages by id or key, and users: all but learners
+  storing,    ///< sends and due messages: the master, in a handover until its groups are closed
 };
 
 std::shared_ptr<duty_desk> make_duty_desk();

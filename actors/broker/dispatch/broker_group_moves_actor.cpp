@@ -13,6 +13,7 @@
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/support/audit_actor.hpp"
+#include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/group_json.hpp"
@@ -191,14 +192,18 @@ namespace {
 
 /// Ends the actor, and then calls its entry's `ended`. It waits for a request that fails with the
 /// actor.
-void close_group(pointer self, const group_name& group, const consumer_group_handle& actor) {
+void close_group(pointer self, const group_name& group, const consumer_group_handle& actor,
+                 const countdown& open) {
   const auto finish = [=] {
     auto& entries = self->state.groups->entries;
-    const auto entry = entries.find(group);
-    if (entry == entries.end() || entry->second.consumers != actor) return;
-    dismiss_watcher(self, actor.address());
-    entry->second.consumers = nullptr;
-    if (const auto ended = std::exchange(entry->second.ended, {})) ended();
+    if (const auto entry = entries.find(group);
+        entry != entries.end() && entry->second.consumers == actor) {
+      dismiss_watcher(self, actor.address());
+      entry->second.consumers = nullptr;
+      self->state.groups->by_actor.erase(actor.address());
+      if (const auto ended = std::exchange(entry->second.ended, {})) ended();
+    }
+    open.finish();
   };
   self->demonitor(actor.address());
   self->send_exit(actor, caf::exit_reason::user_shutdown);
@@ -206,25 +211,30 @@ void close_group(pointer self, const group_name& group, const consumer_group_han
     .then([=](const committed_offsets&) { finish(); }, [=](const caf::error&) { finish(); });
 }
 
+/// In steps, between which the broker serves sends. Pre: no group gets a new actor.
+void close_groups_from(pointer self, const group_name& first, const std::function<void()>& then) {
+  constexpr std::size_t groups_per_step = 128;
+  const auto& entries = self->state.groups->entries;
+  std::vector<std::pair<group_name, consumer_group_handle>> step;
+  for (auto one = entries.lower_bound(first); one != entries.end() && step.size() < groups_per_step;
+       ++one)
+    if (one->second.consumers) step.emplace_back(one->first, one->second.consumers);
+  if (step.empty()) return then();
+  const countdown open{step.size(), [=, last = step.back().first](const caf::error&) {
+                         close_groups_from(self, last, then);
+                       }};
+  for (const auto& [group, actor] : step)
+    close_group(self, group, actor, open);
+}
+
 } // namespace
 
 void close_groups(pointer self, const caf::error& why, std::function<void()> then) {
-  auto open = std::make_shared<std::size_t>(1);
-  auto close_one = [=, then = std::move(then)] {
-    if (--*open > 0) return;
+  end_lag_monitor(self);
+  close_groups_from(self, {}, [=, closed = std::move(then)] {
     end_groups(self, why); // producers
-    then();
-  };
-  for (auto& [group, entry] : self->state.groups->entries) {
-    if (!entry.consumers) continue;
-    ++*open;
-    entry.ended = [close_one, deletion = std::exchange(entry.ended, {})] {
-      if (deletion) deletion();
-      close_one();
-    };
-    close_group(self, group, entry.consumers);
-  }
-  close_one();
+    closed();
+  });
 }
 
 void end_groups(pointer self, const caf::error& why) {

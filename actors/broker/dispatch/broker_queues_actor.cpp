@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <caf/typed_response_promise.hpp>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -41,6 +42,7 @@ struct queue_desk {
     caf::actor_clock::time_point since;
   };
   std::vector<held_send> held;
+  std::set<topic_name> held_topics; ///< of all sends that this handover has held
   send_quotas quotas;
 };
 
@@ -62,7 +64,7 @@ caf::error take_room(const state& broker, send_batch& batch) {
 /// What needs no topic to be refused.
 caf::error check_door(pointer self, const send_batch& batch) {
   const auto& broker = self->state;
-  if (auto refused = check_duty(broker, service::writing)) return refused;
+  if (auto refused = check_duty(broker, service::storing)) return refused;
   if (auto refused = self->state.layouts->check_send(batch)) return refused;
   auto refusal = refused_because(broker);
   if (refusal.empty()) return check_send(broker.config, batch);
@@ -148,12 +150,19 @@ auto answer_with(pointer self, send_promise promise) {
   };
 }
 
-bool is_holding(const state& broker) { return duty_of(broker) == broker_duty::pausing; }
+/// A handover creates no topics and resolves no transactions. No send may overtake a held one.
+bool must_hold(const state& broker, const send_batch& batch) {
+  return duty_of(broker) == broker_duty::pausing
+         && (check_duty(broker, service::storing) || batch.half
+             || open_topic(broker, batch.topic) == nullptr
+             || broker.queues->held_topics.contains(batch.topic));
+}
 
 /// Error: system_busy.
 caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> promise) {
   auto& broker = self->state;
   if (auto refused = take_room(broker, batch)) return refused;
+  broker.queues->held_topics.insert(batch.topic);
   broker.queues->held.push_back({std::move(batch), std::move(promise), self->clock().now()});
   return {};
 }
@@ -194,7 +203,7 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
   auto& broker = self->state;
   batch.charge.reset();
   batch.taken = self->clock().now();
-  if (is_holding(broker)) {
+  if (must_hold(broker, batch)) {
     auto waiting = self->make_response_promise<send_receipt>();
     if (auto refused = hold(self, batch, waiting)) waiting.deliver(refused);
     return waiting;
@@ -218,7 +227,7 @@ void take_oneway(pointer self, send_oneway& oneway) {
   auto& broker = self->state;
   auto& batch = oneway.batch;
   batch.charge.reset();
-  const auto is_held = is_holding(broker);
+  const auto is_held = must_hold(broker, batch);
   auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(self, batch);
   if (!refused && !is_held) {
     if (const auto* topic = open_topic(broker, batch.topic)) {
@@ -311,6 +320,7 @@ void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
 }
 
 void release_sends(pointer self) {
+  self->state.queues->held_topics.clear();
   for (auto& [batch, promise, since] : std::exchange(self->state.queues->held, {})) {
     batch.charge.reset();
     if (promise) {

@@ -1,3 +1,4 @@
+#include <caf/send.hpp>
 #include <doctest/doctest.h>
 
 #include "messages/admin/broker_status.hpp"
@@ -182,6 +183,48 @@ TEST_CASE("D12 broker: sends wait while it hands over, and are stored or refused
   CHECK(code_of(second.get().error()) == errc::is_slave);
   CHECK(stage.seen->stored.size() == 1);
   CHECK(stage.gauge->used() == 0);
+}
+
+TEST_CASE_FIXTURE(member, "broker: sends continue while a handover closes the groups") {
+  constexpr int group_count = 300;
+  REQUIRE(change(broker_duty::leading));
+  REQUIRE(create(topic("orders")));
+  REQUIRE(create(topic("bills")));
+  for (int i = 0; i < group_count; ++i)
+    REQUIRE(join("g" + std::to_string(i)) == errc::none);
+  seen->last_commits = {{{{"orders"}, {0}}, {99}}};
+  const auto post = [this](const send_batch& one) { caf::anon_send(broker, send_oneway{one}); };
+  const auto while_closing = [this](const std::function<void()>& act) {
+    seen->groups.front()->attach_functor([act](const caf::error&) { act(); });
+    REQUIRE(change(broker_duty::pausing));
+  };
+  SUBCASE("until all are closed") {
+    while_closing([&] { post(batch("orders")); });
+    CHECK(seen->oneway.size() == 1);
+    system.send(broker, send_oneway{batch("orders")});
+    CHECK(seen->oneway.size() == 1);
+  }
+  SUBCASE("but none overtakes a held send of its topic") {
+    auto half = batch("bills");
+    half.half = true;
+    while_closing([&] {
+      for (const auto& one : {half, batch("bills"), batch("orders")})
+        post(one);
+    });
+    REQUIRE(seen->oneway.size() == 1);
+    CHECK(seen->oneway.back().topic.value == "orders");
+    REQUIRE(change(broker_duty::leading));
+    CHECK(seen->oneway.back().topic.value == "bills");
+  }
+  SUBCASE("unless another master is elected") {
+    while_closing([&] {
+      caf::anon_send(host, change_duty{broker_duty::following, 0, {}});
+      post(batch("orders"));
+    });
+    CHECK(seen->oneway.empty());
+  }
+  for (int i = 0; i < group_count; ++i)
+    CHECK(stored_offset("g" + std::to_string(i)) == queue_offset{99});
 }
 
 TEST_CASE_FIXTURE(member, "D12 broker: a send waits for a hand-over for 3 s at most") {
