@@ -92,9 +92,13 @@ template <class IsWanted>
 caf::expected<std::int64_t> consume_queue::first_unit(const store_file& file,
                                                       IsWanted is_wanted) const {
   std::int64_t low = 0, high = units_per_file();
+  // Each read of a hole would fill a page of the cache, and most of a small queue's file is one.
+  const auto written_end = file.written_end();
   while (low < high) {
     auto middle = low + (high - low) / 2;
-    auto unit = unit_in(file, middle);
+    auto unit = middle * queue_unit_bytes < written_end
+                  ? unit_in(file, middle)
+                  : caf::expected<queue_unit>{queue_unit{{0}, 0, 0}};
     if (!unit) return unit.error();
     if (is_wanted(*unit))
       high = middle;
