@@ -180,9 +180,14 @@ std::vector<std::uint8_t> at_once(const record_view& message) {
 }
 
 std::int64_t timer_code(std::string_view properties) {
-  const auto due = find_property(properties, due_time);
+  std::string_view due;
+  bool is_recall = false;
+  for_each_property(properties, [&](std::string_view name, std::string_view value) {
+    if (name == due_time) due = value;
+    is_recall |= name == recalls;
+  });
   if (due.empty()) return 0;
-  return find_property(properties, recalls).empty() ? positive_number(due) : -positive_number(due);
+  return is_recall ? -positive_number(due) : positive_number(due);
 }
 
 std::string own_topic_of(std::string_view properties) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 
 #include "actors/broker/metadata_store/saved_locks.hpp"
@@ -65,9 +66,10 @@ std::size_t metadata_tables::settle(const log_past& past) {
            || (then_created != created.end()
                && is_other_topic(then_created->second, created_at(entry.first)));
   };
-  std::map<local_queue, queue_offset> limits; // a question to the log for each queue, not group
+  // A question to the log for each queue, not for each group.
+  std::unordered_map<topic_name, std::map<queue_id, queue_offset>> limits(topics_.topics.size());
   auto settled = [&](const local_queue& queue, queue_offset offset) {
-    auto [limit, is_new] = limits.try_emplace(queue);
+    auto [limit, is_new] = limits[queue.topic].try_emplace(queue.id);
     if (is_new) limit->second = past.settle(queue, {INT64_MAX}, then);
     return std::min(offset, limit->second);
   };
@@ -203,9 +205,12 @@ std::vector<queue_position> metadata_tables::offsets_of(const group_name& group)
   std::vector<queue_position> result;
   auto found = offsets_.find(group);
   if (found == offsets_.end()) return result;
-  for (const auto& [topic, queues] : found->second)
+  for (const auto& [topic, queues] : found->second) {
+    const auto created = created_at(topic);
+    if (result.empty()) result.reserve(queues.size());
     for (const auto& [id, offset] : queues)
-      result.push_back({{topic, id}, offset, {created_at(topic), log_epoch_}});
+      result.push_back({{topic, id}, offset, {created, log_epoch_}});
+  }
   return result;
 }
 
@@ -218,20 +223,29 @@ group_progress metadata_tables::progress_of(const group_name& group) const {
 
 std::vector<group_progress> metadata_tables::progress() const {
   std::vector<group_progress> result;
-  for (const auto& group : known_groups())
+  const auto groups = known_groups();
+  result.reserve(groups.size());
+  for (const auto& group : groups)
     result.push_back(progress_of(group));
   return result;
 }
 
 std::vector<group_name> metadata_tables::known_groups() const {
-  std::set<group_name> found;
-  for (const auto& [group, settings] : groups_.groups)
-    found.insert(group);
-  for (const auto& [group, topics] : offsets_)
-    found.insert(group);
-  for (const auto& [group, owners] : owners_)
-    found.insert(group);
-  return {found.begin(), found.end()};
+  std::vector<group_name> found;
+  const auto add_keys = [&](const auto& table) {
+    const auto known = std::ssize(found);
+    std::ptrdiff_t at = 0;
+    for (const auto& [group, value] : table) {
+      while (at < known && found.begin()[at] < group)
+        ++at;
+      if (at == known || found.begin()[at] != group) found.push_back(group);
+    }
+    std::ranges::inplace_merge(found, found.begin() + known);
+  };
+  add_keys(groups_.groups);
+  add_keys(offsets_);
+  add_keys(owners_);
+  return found;
 }
 
 void metadata_tables::take_groups(groups_document groups) {

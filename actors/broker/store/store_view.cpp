@@ -15,10 +15,44 @@
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
 
 namespace cafmq {
 
 namespace {
+
+/// Reads ascending positions with one lock per segment.
+class segment_cursor {
+public:
+  explicit segment_cursor(const store_contents& contents) : contents_(contents) {}
+
+  /// Valid until the next call.
+  std::span<const std::uint8_t> at(log_position position) {
+    if (position < from_ || position - from_ >= std::ssize(segment_.bytes)) {
+      segment_ = contents_.log.read(position);
+      if (segment_.bytes.empty()) return (retained_ = read_bytes(contents_, position)).bytes;
+      from_ = position;
+    }
+    return segment_.bytes.subspan(static_cast<std::size_t>(position - from_));
+  }
+
+private:
+  const store_contents& contents_;
+  log_position from_{0};
+  segmented_log::reading segment_{};
+  stored_bytes retained_{};
+};
+
+/// A timer's last property is its due time. Two copies that agree need no checksum, which matters
+/// when a new master loads millions of timers.
+bool ends_with_due_time(std::span<const std::uint8_t> bytes, const queue_unit& unit) {
+  if (unit.size <= 0 || unit.size > std::ssize(bytes)) return false;
+  const std::string_view record{reinterpret_cast<const char*>(bytes.data()),
+                                static_cast<std::size_t>(unit.size) - 1};
+  return unit.tags_code > 0
+         && timer_code(record.substr(record.rfind(property_end) + 1)) == unit.tags_code;
+}
 
 /// The first offset that can be read, also from the retained records and the tier.
 queue_offset first_readable(const store_contents& contents, const stored_queue& queue,
@@ -165,11 +199,17 @@ queue_offset store_view::codes(const local_queue& queue, queue_offset from,
   const auto stored = contents_->queues.find(queue.topic.value, queue.id);
   if (!stored) return from;
   const auto end = stored->units.max();
+  segment_cursor records{*contents_};
+  bool is_fresh = false;
   const auto read =
     for_each_unit(*contents_, queue, from, [&](queue_offset offset, const queue_unit& unit) {
-      // Nothing else would notice a corrupt code, so older units need a scan or their record.
-      const bool is_proven = offset < stored->units.min() || stored->units.fresh_position(offset)
-                             || unit.position.value < contents_->integrity->compared_until.load();
+      // Nothing else would notice a corrupt code, so older units need a scan or their record. A
+      // negative code only tells the caller to read the record.
+      is_fresh = is_fresh || stored->units.fresh_position(offset).has_value();
+      const bool is_proven = is_fresh || unit.tags_code < 0
+                             || unit.position.value < contents_->integrity->compared_until.load()
+                             || offset < stored->units.min()
+                             || ends_with_due_time(records.at(unit.position), unit);
       visit(offset,
             (is_proven ? unit : verify_unit(*contents_, *stored, offset, unit).value_or(unit))
               .tags_code);
@@ -185,11 +225,11 @@ std::size_t store_view::read_properties(const local_queue& queue,
   if (offsets.empty()) return 0;
   const auto end = shown_max(queue);
   std::size_t count = 0;
+  segment_cursor records{*contents_};
   const auto take = [&](queue_offset offset, const queue_unit& unit) {
     if (offset != offsets[count]) return offset < offsets[count];
     if (offset >= end || contents_->damage.covers(unit.position)) return false;
-    const auto stored = read_bytes(*contents_, unit.position);
-    const auto checked = check_record(stored.bytes, body_check::crc);
+    const auto checked = check_record(records.at(unit.position), body_check::crc);
     const auto& record = checked.record;
     if (checked.kind != record_kind::valid || record.position != unit.position
         || record.offset != offset || record.queue != queue.id || record.topic != queue.topic.value)
@@ -269,7 +309,8 @@ queue_offset store_view::first_rewritten(const local_queue& queue, std::int64_t 
   const auto from = epoch > 0 ? contents_->epochs.rewritten_from(epoch) : std::nullopt;
   // Also what is not shown yet: a former master may have shown it.
   if (planted(bug::forget_to_clamp_offsets)) return {INT64_MAX};
-  if (!from) return found->units.max();
+  const auto end = found->units.max(); // first, because messages may be appended meanwhile
+  if (!from || found->units.end_position() <= *from) return end;
   return end_before(queue, *from);
 }
 

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <cstdlib>
 #include <functional>
+#include <iterator>
 
 #include "actors/broker/deferred/due_batches.hpp"
 
@@ -29,7 +30,9 @@ void timer_index::add(std::int64_t code) {
   next_ = next_ + 1;
   if (code >= timer_due_min && known_.covers({offset}, code)) return;
   const auto place = offset % timers_per_block;
-  open_.try_emplace(open_.end(), offset - place)->second.set(static_cast<std::size_t>(place));
+  // Offsets ascend, so the block is the last one or follows it.
+  const auto last = open_.empty() ? open_.end() : std::prev(open_.end());
+  open_.try_emplace(last, offset - place)->second.set(static_cast<std::size_t>(place));
   if (code >= timer_due_min)
     put(offset, code);
   else
