@@ -1,6 +1,7 @@
 #include "runtime/console/cluster_watch.hpp"
 
 #include <algorithm>
+#include <random>
 #include <utility>
 
 #include "actors/support/thread_name.hpp"
@@ -20,9 +21,13 @@ constexpr auto attention = 15s;
 constexpr auto first_look_limit = 4s;
 
 /// While nobody looks, groups and topics only feed the charts. So their cost per second is limited.
-std::chrono::milliseconds unwatched_pause(std::size_t groups) {
+/// Each console has its own `phase`, or those that started together would all ask at once.
+std::chrono::steady_clock::time_point next_unwatched_look(std::chrono::steady_clock::time_point now,
+                                                          std::size_t groups,
+                                                          std::chrono::milliseconds phase) {
   constexpr std::size_t groups_max = 3'000;
-  return 20ms * static_cast<int>(std::min(groups, groups_max));
+  const auto period = 20ms * static_cast<int>(std::clamp<std::size_t>(groups, 1, groups_max));
+  return now + period - (now.time_since_epoch() + phase) % period;
 }
 
 } // namespace
@@ -76,6 +81,7 @@ void cluster_watch::run() {
   name_this_thread("console.poll");
   std::unique_lock lock{mutex_};
   std::chrono::steady_clock::time_point groups_due{};
+  const std::chrono::milliseconds phase{std::random_device{}()};
   const auto is_watched = [this] { return std::chrono::steady_clock::now() - asked_ < attention; };
   while (!ends_) {
     const bool with_groups = is_watched() || std::chrono::steady_clock::now() >= groups_due;
@@ -88,7 +94,7 @@ void cluster_watch::run() {
     if (with_groups) {
       const auto& all = seen->cluster.groups;
       if (seen->problem.empty()) lags_.add(all.groups, seen->at, all.details);
-      groups_due = begin + unwatched_pause(all.groups.size());
+      groups_due = next_unwatched_look(begin, all.groups.size(), phase);
       latest_ = std::move(seen);
       changed_.notify_all();
       lock.unlock();

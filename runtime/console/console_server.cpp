@@ -5,12 +5,14 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <mutex>
 #include <optional>
 #include <shared_mutex>
 
 #include "actors/support/log.hpp"
+#include "actors/support/thread_priority.hpp"
 #include "config/config_check.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/console/cluster_users.hpp"
@@ -347,7 +349,9 @@ void console_server::inside::add_routes() {
   });
   server.Get("/metrics", [this](const Request&, Response& to) {
     with_node(to, [&](const node& running) {
-      to.set_content(metrics_text(running.metrics(250ms, 4500ms), system_wall_clock()()),
+      const auto collected = running.metrics(250ms, 4500ms);
+      lower_thread_priority(); // of this connection only; the text can have tens of megabytes
+      to.set_content(metrics_text(collected, system_wall_clock()()),
                      "text/plain; version=0.0.4; charset=utf-8");
     });
   });
@@ -416,7 +420,12 @@ void console_server::show(const node& running) {
   if (addresses.empty()) return;
   parts.client = client_of_node(values);
   parts.client.namesrv_addr = std::move(addresses);
-  parts.watch = std::make_shared<cluster_watch>(parts.client);
+  const auto start_watch = [&] {
+    const visit here;
+    lower_thread_priority(); // for the threads that it starts
+    return std::make_shared<cluster_watch>(parts.client);
+  };
+  parts.watch = std::async(std::launch::async, start_watch).get();
 }
 
 void console_server::leave() {

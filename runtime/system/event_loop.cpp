@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "actors/support/thread_priority.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/loop_clock.hpp"
 #include "runtime/system/stall_watch.hpp"
@@ -27,12 +28,6 @@ constexpr std::chrono::nanoseconds deferred_time_per_turn_max = std::chrono::mil
 thread_local event_loop* loop_of_thread = nullptr;
 /// Set while the thread handles socket events. It looks for jobs afterwards, and needs no wake-up.
 thread_local const event_loop* loop_being_polled = nullptr;
-
-/// On Linux each thread has its own nice value. If a sandbox forbids the change, it stays.
-void lower_thread_priority() {
-  constexpr int nice_increment = 8; // a sixth of the usual weight
-  [[maybe_unused]] thread_local const int once = ::nice(nice_increment);
-}
 
 int open_eventfd() {
   const int fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
