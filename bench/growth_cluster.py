@@ -105,22 +105,22 @@ class Cluster:
         """Each queue has a message, each group has offsets in one topic, and each lane has a parent of its own."""
         master, queues = self.connect(), range(wire.QUEUES)
         new = self._missing("topics", topics)
-        master.run(wire.set_topic(f"topic-{i}") for i in new)
-        master.run(wire.send(f"topic-{i}", queue) for i in new for queue in queues)
+        master.fill(wire.set_topic(f"topic-{i}") for i in new)
+        master.fill(wire.send(f"topic-{i}", queue) for i in new for queue in queues)
         for prefix, count in (("group", groups), ("parent", lanes)):
             new = self._missing(prefix, count)
-            master.run(wire.set_group(f"{prefix}-{i}") for i in new)
-            master.run(wire.commit(f"{prefix}-{i}", f"topic-{i % topics}", queue) for i in new for queue in queues)
-        master.run(wire.set_lane(f"lane-{i}", f"parent-{i}", 5) for i in self._missing("lanes", lanes))
+            master.fill(wire.set_group(f"{prefix}-{i}") for i in new)
+            master.fill(wire.commit(f"{prefix}-{i}", f"topic-{i % topics}", queue) for i in new for queue in queues)
+        master.fill(wire.set_lane(f"lane-{i}", f"parent-{i}", 5) for i in self._missing("lanes", lanes))
 
     def grow_timers(self, waiting: int, recalled: int) -> None:
         master = self.connect()
         for table, size in (("waiting", waiting), ("recalled", recalled)):
             new = self._missing(table, size)
             for first in range(0, len(new), TIMERS_PER_STEP):
-                receipts = master.run(wire.timer("timeouts", wire.DAY_SECONDS) for _ in new[first:first + TIMERS_PER_STEP])
+                receipts = master.fill(wire.timer("timeouts", wire.DAY_SECONDS) for _ in new[first:first + TIMERS_PER_STEP])
                 if table == "recalled":
-                    master.run(wire.recall("timeouts", one) for one in receipts)
+                    master.fill(wire.recall("timeouts", one) for one in receipts)
 
 
 def positive(text: str) -> int:

@@ -18,6 +18,7 @@ from peers.remoting_request import signed, topic_creation
 QUEUES = 4
 DAY_SECONDS = 86_400
 BROKER = "broker-a"
+SYSTEM_BUSY = 2
 _ids = itertools.count(1)
 
 Fields = dict[str, str]
@@ -80,22 +81,31 @@ class Connection:
         self._input.close()
         self._socket.close()
 
-    def run(self, requests: Iterable[Request], in_flight: int = 200) -> list[Fields]:
-        """The fields of the responses, in the order of their arrival. All must succeed."""
+    def run(self, requests: Iterable[Request], in_flight: int = 200, *, attempts: int = 1) -> list[Fields]:
+        """The fields of the responses, in the order of their arrival. All must succeed; only a busy server gets further attempts."""
         rest, results = iter(requests), []
-        while batch := list(itertools.islice(rest, in_flight)):
-            self._socket.sendall(b"".join(map(self._encode, batch)))
+        while batch := {next(_ids): one for one in itertools.islice(rest, in_flight)}:
+            self._socket.sendall(b"".join(itertools.starmap(self._encode, batch.items())))
             for header in [self._response() for _ in batch]:
-                if header["code"] != 0:
-                    raise BenchError(f"request {batch[0].code} was refused with {header['code']}: {header.get('remark')}")
-                results.append(header.get("extFields", {}))
+                sent = batch[header["opaque"]]
+                if header["code"] == 0:
+                    results.append(header.get("extFields", {}))
+                elif header["code"] == SYSTEM_BUSY and attempts > 1:
+                    time.sleep(0.05)
+                    results += self.run([sent], attempts=attempts - 1)
+                else:
+                    raise BenchError(f"request {sent.code} was refused with {header['code']}: {header.get('remark')}")
         return results
+
+    def fill(self, requests: Iterable[Request]) -> list[Fields]:
+        """For the setup, which can overload a small machine."""
+        return self.run(requests, attempts=100)
 
     def max_offset(self, topic: str) -> int:
         return int(self.run([request(30, topic=topic, queueId=0, bname=BROKER)])[0]["offset"])
 
-    def _encode(self, one: Request) -> bytes:
-        header = json.dumps({"code": one.code, "language": "JAVA", "version": 479, "opaque": next(_ids), "flag": 0,
+    def _encode(self, opaque: int, one: Request) -> bytes:
+        header = json.dumps({"code": one.code, "language": "JAVA", "version": 479, "opaque": opaque, "flag": 0,
                              "extFields": signed(one.fields, one.body, self._user)}).encode()
         return struct.pack(">II", 4 + len(header) + len(one.body), len(header)) + header + one.body
 
