@@ -208,9 +208,8 @@ caf::intrusive_ptr<link_scribe> new_link_scribe(network::multiplexer& backend,
 
 caf::io::scribe_ptr new_native_scribe(network::multiplexer& backend, network::native_socket socket,
                                       link_transport transport) {
-  if (const auto loops = link_loops(backend.system()); !loops.empty())
-    return make_offloaded_scribe(backend, *loops[static_cast<std::size_t>(socket) % loops.size()],
-                                 socket, std::move(transport));
+  if (auto loop = acquire_link_loop(backend.system()))
+    return make_offloaded_scribe(backend, std::move(loop), socket, std::move(transport));
   auto scribe = new_link_scribe(backend, socket, writing::in_pauses);
   scribe->policy() = std::move(transport);
   return scribe;

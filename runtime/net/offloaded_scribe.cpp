@@ -28,10 +28,10 @@ class offloaded_socket : public network::event_handler,
 public:
   using output = std::variant<std::vector<char>, remote_message>;
 
-  offloaded_socket(network::multiplexer& main, network::multiplexer& io, int socket,
+  offloaded_socket(network::multiplexer& main, std::shared_ptr<network::multiplexer> io, int socket,
                    link_transport transport)
-      : event_handler(dynamic_cast<network::default_multiplexer&>(io), socket), main_(main),
-        transport_(std::move(transport)), backlog_(backlog_of(main)) {}
+      : event_handler(dynamic_cast<network::default_multiplexer&>(*io), socket), io_(std::move(io)),
+        main_(main), transport_(std::move(transport)), backlog_(backlog_of(main)) {}
 
   /// `on_input` is called on the main loop when `take` has news, until `graceful_shutdown`.
   /// Without `link`, all input goes there.
@@ -202,6 +202,7 @@ private:
     backend().post([self = std::move(self_)] { self->backend().handle_internal_events(); });
   }
 
+  std::shared_ptr<network::multiplexer> io_; // counts this link
   network::multiplexer& main_;
   std::function<void()> on_input_; // of the main loop
   std::shared_ptr<basp_link> link_;
@@ -312,11 +313,12 @@ private:
 
 } // namespace
 
-caf::io::scribe_ptr make_offloaded_scribe(network::multiplexer& main, network::multiplexer& io,
-                                          int socket, link_transport transport) {
+caf::io::scribe_ptr make_offloaded_scribe(network::multiplexer& main,
+                                          std::shared_ptr<network::multiplexer> io, int socket,
+                                          link_transport transport) {
   network::keepalive(socket, true);
   return caf::make_counted<offloaded_scribe>(
-    main, std::make_shared<offloaded_socket>(main, io, socket, std::move(transport)));
+    main, std::make_shared<offloaded_socket>(main, std::move(io), socket, std::move(transport)));
 }
 
 } // namespace cafmq

@@ -2,6 +2,7 @@
 
 #include <caf/io/network/multiplexer.hpp>
 #include <caf/io/scribe.hpp>
+#include <memory>
 
 #include "runtime/net/link_transport.hpp"
 
@@ -11,7 +12,7 @@ namespace cafmq {
 /// serialization of a `basp_link`. It owns
 /// `socket`, and does not acknowledge writes. `io` must run for as long as `main` does.
 caf::io::scribe_ptr make_offloaded_scribe(caf::io::network::multiplexer& main,
-                                          caf::io::network::multiplexer& io, int socket,
-                                          link_transport transport);
+                                          std::shared_ptr<caf::io::network::multiplexer> io,
+                                          int socket, link_transport transport);
 
 } // namespace cafmq

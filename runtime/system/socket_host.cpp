@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <caf/io/middleman.hpp>
 #include <deque>
+#include <mutex>
 #include <string>
 #include <thread>
 
@@ -16,6 +17,12 @@ namespace cafmq {
 
 namespace {
 
+/// A master's usual busy links, to three proxies and two replicas, should not share a loop.
+std::uint32_t link_loops_for(std::uint32_t io_threads) {
+  constexpr std::uint32_t usual = 8;
+  return io_threads <= 1 ? 0 : std::clamp(usual, io_threads / 2, io_threads);
+}
+
 /// CAF's middleman on our loops. It runs the main loop itself.
 class socket_host : public caf::io::middleman {
 public:
@@ -24,8 +31,10 @@ public:
     loops_.emplace_back(actors, watch_, "caf.multiplexer", polling);
     for (std::uint32_t i = 1; io_threads > 1 && i <= io_threads; ++i)
       for_clients.push_back(&loops_.emplace_back(actors, watch_, "cafmq.io." + std::to_string(i)));
-    for (std::uint32_t i = 1; i <= io_threads / 2; ++i)
+    for (std::uint32_t i = 1; i <= link_loops_for(io_threads); ++i)
       for_links.push_back(&loops_.emplace_back(actors, watch_, "cafmq.link." + std::to_string(i)));
+    for (std::size_t i = 0; i + 1 < for_links.size(); ++i)
+      link_counts_.emplace_back(for_links[i], [](const auto*) {});
   }
 
   /// An actor that is released may still send to another loop.
@@ -57,9 +66,18 @@ public:
     watch_.stop();
   }
 
+  std::shared_ptr<caf::io::network::multiplexer> acquire_least_used() {
+    const std::lock_guard lock{mutex_};
+    const auto found =
+      std::ranges::min_element(link_counts_, {}, [](const auto& one) { return one.use_count(); });
+    return found == link_counts_.end() ? nullptr : *found;
+  }
+
   std::vector<caf::io::network::multiplexer*> for_clients, for_links;
 
 private:
+  std::mutex mutex_; // concurrent dials must not choose the same loop
+  std::vector<std::shared_ptr<caf::io::network::multiplexer>> link_counts_; // each link has a copy
   stall_watch watch_;
   std::deque<event_loop> loops_; // the main loop first
   std::vector<caf::io::network::multiplexer::supervisor_ptr> supervisors_;
@@ -92,6 +110,11 @@ std::vector<caf::io::network::multiplexer*> link_loops(caf::actor_system& system
   auto* host = dynamic_cast<socket_host*>(&system.middleman());
   if (host == nullptr) return {};
   return host->for_links;
+}
+
+std::shared_ptr<caf::io::network::multiplexer> acquire_link_loop(caf::actor_system& system) {
+  auto* host = dynamic_cast<socket_host*>(&system.middleman());
+  return host == nullptr ? nullptr : host->acquire_least_used();
 }
 
 caf::execution_unit* home_at_sockets(caf::actor_system& system) {

@@ -32,9 +32,13 @@ void load_event_loops(caf::actor_system_config& config, std::uint32_t io_threads
 /// The loops of connections and their sessions; none with one I/O thread.
 std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& system);
 
-/// The loops of native links and replication, half as many. They run no session and no handshake,
-/// so leases and replicas never wait behind those.
+/// The loops of native links. They run no session and no handshake, so leases and replicas never
+/// wait behind those. The last has no link: it reads the log for replicas.
 std::vector<caf::io::network::multiplexer*> link_loops(caf::actor_system& system);
+
+/// The link loop with the fewest links; null: there is none. The result counts as one link while it
+/// lives, and does not own the loop. Any thread may call it.
+std::shared_ptr<caf::io::network::multiplexer> acquire_link_loop(caf::actor_system& system);
 
 /// Where actors of `system` run that pass on what comes from sockets: the loop of the calling
 /// thread, else the main loop.

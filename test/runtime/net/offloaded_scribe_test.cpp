@@ -24,8 +24,8 @@ struct echo {
     int ends[2];
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     peer = ends[1];
-    const auto scribe = make_offloaded_scribe(system->middleman().backend(),
-                                              *client_loops(*system).front(), ends[0], {});
+    const auto scribe =
+      make_offloaded_scribe(system->middleman().backend(), acquire_link_loop(*system), ends[0], {});
     actor = system->middleman().spawn_broker([=, this](caf::io::broker* self) -> caf::behavior {
       self->add_scribe(scribe);
       self->configure_read(scribe->hdl(), caf::io::receive_policy::exactly(message_bytes));

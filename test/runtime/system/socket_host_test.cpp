@@ -26,14 +26,28 @@ TEST_CASE("socket_host: one I/O thread is the main loop") {
   auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
   CHECK(client_loops(*system).empty());
   CHECK(link_loops(*system).empty());
+  CHECK_FALSE(static_cast<bool>(acquire_link_loop(*system)));
   CHECK(home_at_sockets(*system) == &system->middleman().backend());
+}
+
+TEST_CASE("socket_host: a link gets the loop with the fewest links, and never the last") {
+  auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 4});
+  const auto loops = link_loops(*system);
+  REQUIRE(loops.size() == 4);
+  std::vector<std::shared_ptr<caf::io::network::multiplexer>> links;
+  for (std::size_t i = 0; i < 6; ++i) {
+    links.push_back(acquire_link_loop(*system));
+    CHECK(links.back().get() == loops[i % 3]);
+  }
+  links[1].reset();
+  CHECK(acquire_link_loop(*system).get() == loops[1]);
 }
 
 TEST_CASE("socket_host: each loop has its own thread, and is the home of what starts there") {
   auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 3});
   auto loops = client_loops(*system);
   CHECK(loops.size() == 3);
-  REQUIRE(link_loops(*system).size() == 1);
+  REQUIRE(link_loops(*system).size() == 3);
   loops.push_back(link_loops(*system).front());
   loops.push_back(&system->middleman().backend());
   std::set<std::thread::id> threads;
