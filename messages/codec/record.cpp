@@ -53,6 +53,15 @@ bool cut(std::span<const std::uint8_t>& rest, std::int64_t length, std::size_t n
   return true;
 }
 
+/// A walk over records would wait for the memory at each length field. Neighbours mostly have one
+/// size, so this prefetches the byte `at` of a later one.
+[[gnu::always_inline]] inline void prefetch_later_record(std::span<const std::uint8_t> bytes,
+                                                         std::int32_t size, std::size_t at) {
+  constexpr std::size_t records_ahead = 8;
+  if (const auto later = records_ahead * static_cast<std::size_t>(size) + at; later < bytes.size())
+    __builtin_prefetch(bytes.data() + later);
+}
+
 /// Reads a record out of bytes that state its size; trusts nothing in them. This runs several times
 /// a message, so one comparison bounds the fields before the body, and the result is built in
 /// place.
@@ -137,8 +146,14 @@ bool lacks_sector(std::string_view text, log_position at) {
 [[gnu::flatten]] checked_record check_record(std::span<const std::uint8_t> bytes,
                                              body_check check) {
   auto result = read_first_record(bytes); // every path returns it, so it is not copied
-  if (check == body_check::skip || result.kind != record_kind::valid) return result;
+  if (result.kind != record_kind::valid) return result;
   const auto& record = result.record;
+  const auto at_body = record_layout{0}.at_body();
+  prefetch_later_record(bytes, record.size, 0);
+  prefetch_later_record(bytes, record.size, at_born_host);
+  prefetch_later_record(bytes, record.size, at_body);
+  prefetch_later_record(bytes, record.size, at_body + record.body.size());
+  if (check == body_check::skip) return result;
   if (!matches_checksum(bytes, record)
       || (check == body_check::crc && !record.body.empty()
           && masked_crc32(bytes_of(record.body)) != record.body_crc))
@@ -273,7 +288,9 @@ void write_blank(std::span<std::uint8_t> out, std::int32_t bytes_left) {
 }
 
 std::int32_t record_size(std::span<const std::uint8_t> bytes) {
-  return bytes.size() < 4 ? 0 : load_big_endian<std::int32_t>(bytes.data());
+  const auto size = bytes.size() < 4 ? 0 : load_big_endian<std::int32_t>(bytes.data());
+  prefetch_later_record(bytes, size, 0);
+  return size;
 }
 
 } // namespace cafmq
