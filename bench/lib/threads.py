@@ -4,6 +4,7 @@ import collections
 import contextlib
 import pathlib
 import subprocess
+import time
 from collections.abc import Iterator
 
 from lib.processes import TICKS_PER_SECOND, BenchError
@@ -11,6 +12,7 @@ from lib.processes import TICKS_PER_SECOND, BenchError
 LOOP_THREADS = ("caf.multiplexer", "cafmq.io.", "cafmq.link.")
 SERIAL_THREADS = ("caf.multiplexer", "cafmq.log", "cafmq.link.")  # one link cannot use two loops
 THROTTLE_PERIOD_NANOS = 10_000_000
+RELEASE_PERIOD_NANOS, RELEASE_SECONDS = 1_000_000_000, 0.7
 
 
 def thread_seconds(pid: int) -> dict[str, float]:
@@ -50,11 +52,20 @@ def throttled(pid: int, thread: str, percent: int) -> Iterator[None]:
         if done.returncode != 0:
             raise BenchError(f"{done.stderr.strip()}; throttling needs root, and a process that may use all cores")
 
+    def limit(task: pathlib.Path, period_nanos: int) -> None:
+        schedule(task, "--deadline", "--reset-on-fork", f"--sched-runtime={period_nanos * percent // 100}",
+                 f"--sched-period={period_nanos}")
+
+    def release(task: pathlib.Path) -> None:
+        """A thread that leaves the policy with its budget spent may never run under its next limit. A long period refills it."""
+        limit(task, RELEASE_PERIOD_NANOS)
+        time.sleep(RELEASE_SECONDS)
+        schedule(task, "--other")
+
     with contextlib.ExitStack() as restore:
         for task in (one for name, one in _serial_tasks(pid) if name == thread):
-            schedule(task, "--deadline", "--reset-on-fork", f"--sched-runtime={THROTTLE_PERIOD_NANOS * percent // 100}",
-                     f"--sched-period={THROTTLE_PERIOD_NANOS}")
-            restore.callback(schedule, task, "--other")
+            limit(task, THROTTLE_PERIOD_NANOS)
+            restore.callback(release, task)
         yield
 
 
