@@ -33,6 +33,8 @@ public class RocketMqRemotingLoad {
     consumer.start();
     DefaultMQProducer producer = new DefaultMQProducer("writers", user);
     producer.setNamesrvAddr(arguments[0]);
+    // Each timeout closes the connection, and the handshakes of a cold JVM then cause the next timeouts.
+    producer.setSendMsgTimeout(60_000);
     producer.start();
     long period = Long.parseLong(arguments[3]) * 1_000_000_000 / Long.getLong("rate", Long.MAX_VALUE);
     for (int i = 0; i < Integer.parseInt(arguments[3]); i++)
