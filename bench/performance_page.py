@@ -22,6 +22,11 @@ def with_range(row: Row, side: str) -> str:
     return rounded(row[side]) + (f" ({rounded(limits[0])} to {rounded(limits[1])})" if limits else "")
 
 
+def result_of(row: Row, side: str) -> str:
+    share = row.get(f"{side}ColdShare")
+    return with_range(row, side) + ("" if share is None or row[side] is None else f"; not warm, JIT {100 * share:.0f} %")
+
+
 def ratio_with_range(row: Row) -> str:
     """The range pairs each side's lowest round with the other's highest."""
     ours, peer = row.get("oursRange"), row.get("peerRange")
@@ -35,7 +40,7 @@ def manual_rows(rows: list[Row]) -> list[Row]:
 
 def table(rows: list[Row]) -> str:
     lines = [["Workload", "Unit", "CafMQ", "Compared with", "Its result", "Ratio"], ["---"] * 6]
-    lines += [[row["name"], row["unit"], with_range(row, "ours"), row["peerName"] or "", with_range(row, "peer"), ratio_with_range(row)]
+    lines += [[row["name"], row["unit"], result_of(row, "ours"), row["peerName"] or "", result_of(row, "peer"), ratio_with_range(row)]
               for row in rows]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 

@@ -26,7 +26,7 @@ from recommended_side import SENDERS, RecommendedCluster
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "peers"
 JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
 JVM = (*HEAP, *warmth.JVM_OPTIONS)
-WARM_UP_WINDOW_SECONDS, WARM_UP_WINDOWS_MAX = 15, 60
+WARM_UP_WINDOW_SECONDS = 15
 WORKLOADS = ("remoting", "grpc", "pop")  # each has its own topic and group
 ADMIN = ("admin", "secret-of-admin")
 CREATE_USER, CREATE_ACL = 3001, 3006
@@ -71,15 +71,16 @@ class JavaSide(Side):
                                   str(SIZE), str(SENDERS), f"readers_{workload}", *self.user], on_line=self._note)
         wait_until(lambda: self._totals and self._totals[-1]["consumed"], timeout_seconds=START_SECONDS, child=self.client,
                    what="the first consumed message", poll_seconds=0.2)
-        self._windows: list[warmth.Window] = []
-        while not quick and not warmth.is_warm(self._windows) and len(self._windows) < WARM_UP_WINDOWS_MAX:
-            used = self.used_in(WARM_UP_WINDOW_SECONDS)
-            self._windows.append(last := warmth.Window(used["messages"] / used["seconds"], used["compilerShare"]))
-            print(f"        warming up: {last.rate:,.0f} msg/s, JIT compilers {last.compiler_share:.0%}", file=sys.stderr, flush=True)
-
-    def require_warmth(self, quick: bool) -> None:
-        if not quick and not warmth.is_warm(self._windows):
-            raise BenchError(f"the load is not warm after {WARM_UP_WINDOWS_MAX * WARM_UP_WINDOW_SECONDS} s")
+        windows: list[warmth.Window] = []
+        with warmth.prioritized_compilers([one.pid for one in (self.client, *self.servers)]):
+            while not warmth.is_warm(windows):
+                used = self.used_in(1 if quick else WARM_UP_WINDOW_SECONDS)
+                windows.append(last := warmth.Window(used["messages"] / used["seconds"], used["compilerShare"]))
+                print(f"        warming up: {last.rate:,.0f} msg/s, JIT compilers {last.compiler_share:.0%}", file=sys.stderr, flush=True)
+                if quick or len(windows) * WARM_UP_WINDOW_SECONDS >= self.warm_up_seconds_max:
+                    break
+        if not warmth.is_warm(windows):
+            self.cold[workload] = windows[-1].compiler_share
 
     def used_in(self, seconds: int) -> dict[str, float]:
         """From the client's last report on. `messages` is the mean of sends and receipts, since the backlog changes."""
@@ -110,7 +111,6 @@ class JavaSide(Side):
         self._totals_after(1)
         if not used["consumed"] or used["failed"] > used["sent"] / 20:
             raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
-        self.require_warmth(quick)
         messages = used["messages"]
         return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages,
                 "compilerPercent": 100 * used["compilerShare"],
@@ -166,11 +166,11 @@ class SecuredApache(JavaSide):
         return port
 
     def launch(self) -> None:
-        port = ports.free_port()
+        port = self._name_server_port = ports.free_port()
         self._name_server = f"{ports.LOOPBACK}:{port}"
         self._serve("namesrv.NamesrvStartup", port, {"bindAddress": ports.LOOPBACK})
         self._broker_port = self._start_replica(0)
-        wait_until(lambda: remoting_request.has_broker(port, BROKER_NAME), timeout_seconds=START_SECONDS, what="the master")
+        self._await_route()
         for topic in (TOPIC, *(f"{TOPIC}-{workload}" for workload in WORKLOADS)):
             remoting_request.create_topic(self._broker_port, topic, QUEUES, ADMIN)
         self._create_user()
@@ -181,6 +181,10 @@ class SecuredApache(JavaSide):
             raise BenchError("the broker accepts sends without a user")
         for server in self.servers:
             server.pause()
+
+    def _await_route(self) -> None:
+        wait_until(lambda: remoting_request.has_broker(self._name_server_port, BROKER_NAME), timeout_seconds=START_SECONDS,
+                   what="the master")
 
     def _await_slave(self) -> None:
         wait_until(lambda: self._is_acknowledged(USER), timeout_seconds=START_SECONDS, what="a replicated send", poll_seconds=1)
@@ -199,6 +203,7 @@ class SecuredApache(JavaSide):
             for child in filter(None, [*self.servers, self.client]):
                 child.resume()
             self._await_slave()
+            self._await_route()  # it expires in a long pause
             return super().measure(workload, quick)
         finally:
             for child in filter(None, [self.client, *self.servers]):

@@ -6,14 +6,17 @@
 import functools
 import pathlib
 import secrets
+import sys
 
 from harness import ports
+from lib import warmth
 from lib.packages import cache_directory, compiled_java, require_jars
 from lib.processes import run_to_end, wait_until
-from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer
+from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer, cpu_of
 
 VERSION = "4.4.0"
-HEAP = ("-Xms512m", "-Xmx512m")
+JVM = ("-Xms512m", "-Xmx512m", *warmth.JVM_OPTIONS)
+WARM_UP_RUNS_MAX = 8  # each writes up to 1 GB
 PROGRAM = pathlib.Path(__file__).with_name("KafkaLoad.java")
 SECURITY = {
     "listener.security.protocol.map": "CLIENT:SASL_SSL,NODE:SSL,CONTROLLER:SSL", "inter.broker.listener.name": "NODE",
@@ -33,12 +36,26 @@ class KafkaCluster(ReplicatedPeer):
 
     def prepare(self) -> None:
         require_jars(self._jars, "org.apache.kafka", ("kafka_2.13",), VERSION)
+        compiled_java(PROGRAM, self._jars / "lib")
+
+    def warm_up(self, workload: str, quick: bool) -> None:
+        processes = [self._client, *self.servers]
+        pids = [one.pid for one in processes]
+        for _ in range(1 if quick else WARM_UP_RUNS_MAX):
+            compiling, cpu = warmth.compiler_seconds(pids), cpu_of(processes)
+            with warmth.prioritized_compilers(pids):
+                super().warm_up(workload, quick)
+            share = (warmth.compiler_seconds(pids) - compiling) / (cpu_of(processes) - cpu)
+            print(f"        warming up: JIT compilers {share:.0%}", file=sys.stderr, flush=True)
+            if share <= warmth.COMPILER_SHARE_MAX:
+                return
+        self.cold[workload] = share
 
     def launch(self) -> None:
         directory = self.folder
         self.make_certificate()
         (directory / "both.pem").write_text((directory / "key.pem").read_text() + (directory / "cert.pem").read_text())
-        java = ["java", *HEAP, "-cp", f"{self._jars}/lib/*"]
+        java = ["java", *JVM, "-cp", f"{self._jars}/lib/*"]
         clients = [ports.free_port() for _ in range(REPLICAS)]
         controllers = [ports.free_port() for _ in range(REPLICAS)]
         voters = ",".join(f"{number}@{ports.LOOPBACK}:{port}" for number, port in enumerate(controllers))
@@ -61,4 +78,4 @@ class KafkaCluster(ReplicatedPeer):
             wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=server, what="Kafka",
                        poll_seconds=0.2)
         servers = ",".join(f"{ports.LOOPBACK}:{port}" for port in clients)
-        self.start_load(["java", *HEAP, *compiled_java(PROGRAM, self._jars / "lib"), servers])
+        self.start_load(["java", *JVM, *compiled_java(PROGRAM, self._jars / "lib"), servers])

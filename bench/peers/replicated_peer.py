@@ -20,7 +20,6 @@ SIZE = 1024
 # Messages per second, by workload; others send as many as possible.
 RATES = {"latency": 5_000, "stalls": 5_000}
 SIZES = {"small": 100}  # by workload; others have SIZE
-WARM_UP_RUNS = 2  # of each workload, on each side
 # The workload "stalls" has small segments and a short retention, and freezes a follower for a moment.
 STALL_SEGMENT_BYTES = 16 << 20
 STALL_SECONDS, FROZEN_AT_SECONDS, FROZEN_SECONDS = 30, 10, 1.5
@@ -82,9 +81,11 @@ class Side:
 
     name = ""
     slow_to_warm = False
+    warm_up_seconds_max = 900  # of each workload, with Apache's Java clients
 
     def __init__(self, work: str) -> None:
         self.servers: list[Child] = []
+        self.cold: dict[str, float] = {}  # the workloads whose warm-up reached its limit, with the JIT compilers' last share
         self._work = work
         self._cleanup = contextlib.ExitStack()
         self._warm: set[str] = set()
@@ -100,9 +101,8 @@ class Side:
 
     def warm_up(self, workload: str, quick: bool) -> None:
         """A cold server may miss a rate, which is no failure yet."""
-        for _ in range(WARM_UP_RUNS):
-            with contextlib.suppress(MissedRate):
-                self.run("latency" if workload == "stalls" else workload, quick)
+        with contextlib.suppress(MissedRate):
+            self.run("latency" if workload == "stalls" else workload, quick)
 
     def measure(self, workload: str, quick: bool, again: bool = False) -> Figure:
         if workload not in self._warm:

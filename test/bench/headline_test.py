@@ -25,6 +25,12 @@ def test_the_range_of_a_ratio_pairs_the_extreme_rounds():
     assert performance_page.table([row]).endswith("| 3 (2 to 8) |\n")
 
 
+def test_the_table_marks_a_side_that_was_not_warm():
+    row = {"name": "sent", "unit": "msg/s", "ours": 12, "oursColdShare": None, "peerName": "Peer", "peer": 4, "peerColdShare": 0.2,
+           "ratio": 3}
+    assert performance_page.table([row]).endswith("| 12 | Peer | 4; not warm, JIT 20 % | 3 |\n")
+
+
 def test_the_manual_gets_about_fifteen_rows():
     groups = runpy.run_path(str(pathlib.Path(ROOT) / "bench/deployed"))["GROUPS"]
     rows = [{"group": group, "name": one.name} for group, cases in groups.items() for one in cases]
