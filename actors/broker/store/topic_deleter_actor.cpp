@@ -1,6 +1,7 @@
 #include "actors/broker/store/topic_deleter_actor.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <utility>
 
@@ -42,7 +43,8 @@ caf::result<queues_removed> topic_deleter::remove(const topic_name& topic) {
   if (log_.is_copy) return log_.not_master();
   auto* self = log_.self;
   log_.close_burst();
-  std::erase_if(log_.watchers, [&](const auto& watcher) { return watcher.first.topic == topic; });
+  log_.watchers.erase(log_.watchers.lower_bound(local_queue{topic, {0}}),
+                      log_.watchers.upper_bound(local_queue{topic, {INT32_MAX}}));
   if (log_.parts.counters) log_.parts.counters->topics.forget(topic);
   log_.meter.reset();
   const topic_deletion deletion{topic, deletion_end(log_.store(), topic)};
