@@ -5,6 +5,7 @@
 #include <string>
 
 #include "messages/codec/big_endian.hpp"
+#include "messages/remoting/command_peek.hpp"
 #include "messages/remoting/frame.hpp"
 
 namespace cafmq::remoting {
@@ -18,6 +19,7 @@ constexpr std::int32_t first_cut_code = 200'050 - cut_off;
 constexpr std::int32_t last_cut_code = 200'151 - cut_off;
 
 constexpr std::size_t header_fields_max = 128;
+constexpr std::size_t usual_fields = 16;
 
 /// Most names differ in length or in their first letter.
 auto find_in(auto& fields, std::string_view name) {
@@ -68,7 +70,7 @@ private:
   bool failed_ = false;
 };
 
-caf::error unreadable(const std::string& why) {
+[[gnu::noinline]] caf::error unreadable(const std::string& why) {
   return make_error(errc::invalid_parameter, "the header of a frame cannot be read: " + why);
 }
 
@@ -93,6 +95,7 @@ caf::error read_binary(std::string_view header, command& result) {
   result.opaque = from.number<std::int32_t>();
   result.flag = from.number<std::int32_t>();
   result.remark = from.text<std::int32_t>();
+  result.fields.reserve(usual_fields);
   header_cursor fields{from.text<std::int32_t>()};
   while (!fields.empty()) {
     const auto name = fields.text<std::int16_t>();
@@ -140,10 +143,10 @@ std::int32_t number_of(ondemand::value value) {
   return value.get_int64().get(number) ? 0 : static_cast<std::int32_t>(number);
 }
 
-} // namespace
-
-caf::error command_reader::read_json(std::string_view header, command& result) {
-  auto& [parser, padded] = *json_;
+/// Flattened, because simdjson's assertions keep the compiler from inlining its small functions.
+[[gnu::flatten]] caf::error parse_json(ondemand::parser& parser, std::string& padded,
+                                       std::string_view header, bool wants_fields,
+                                       command& result) {
   padded.reserve(header.size() + simdjson::SIMDJSON_PADDING);
   padded.assign(header);
   ondemand::document document;
@@ -169,7 +172,8 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
       result.version = number_of(value);
     } else if (name == "remark") {
       result.remark = text_of(value);
-    } else if (name == "extFields") {
+    } else if (wants_fields && name == "extFields") {
+      result.fields.reserve(usual_fields);
       ondemand::object fields;
       if (value.get_object().get(fields)) continue; // null: there are none
       for (auto field : fields) {
@@ -184,14 +188,12 @@ caf::error command_reader::read_json(std::string_view header, command& result) {
   return {};
 }
 
-caf::expected<command> command_reader::read(std::span<const char> frames) {
+caf::expected<command> read_first(std::span<const char> frames, const auto& read_json) {
   const auto size = load_big_endian<std::uint32_t>(bytes_of(frames.data())) + std::size_t{4};
   const auto mark = load_big_endian<std::uint32_t>(bytes_of(frames.data() + 4));
   const std::string_view content{frames.data() + frame_prefix_bytes, size - frame_prefix_bytes};
   const auto header = content.substr(0, mark & 0xFFFFFF);
   command result;
-  constexpr std::size_t usual_fields = 16;
-  result.fields.reserve(usual_fields);
   result.format = static_cast<header_format>(mark >> 24);
   result.frame_bytes = size;
   result.frame = {frames.data(), size};
@@ -200,6 +202,24 @@ caf::expected<command> command_reader::read(std::span<const char> frames) {
                                                        : read_json(header, result);
   if (failed) return failed;
   return result;
+}
+
+} // namespace
+
+caf::error command_reader::read_json(std::string_view header, command& result) {
+  return parse_json(json_->parser, json_->padded, header, true, result);
+}
+
+caf::expected<command> command_reader::read(std::span<const char> frames) {
+  return read_first(frames, [this](auto header, command& to) { return read_json(header, to); });
+}
+
+caf::expected<command> peek_command(std::span<const char> frames) {
+  return read_first(frames, [](auto header, command& to) {
+    thread_local ondemand::parser parser;
+    thread_local std::string padded;
+    return parse_json(parser, padded, header, false, to);
+  });
 }
 
 } // namespace cafmq::remoting

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <cstring>
 
 #include "messages/codec/big_endian.hpp"
@@ -9,32 +11,69 @@ namespace cafmq::remoting {
 
 namespace {
 
-void put(std::vector<char>& out, std::string_view text) {
+[[gnu::noinline]] void put(std::vector<char>& out, std::string_view text) {
   out.insert(out.end(), text.begin(), text.end());
 }
 
-/// `text` in quotes, as strict JSON has it.
-void put_quoted(std::vector<char>& out, std::string_view text) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  out.push_back('"');
-  const auto* const escaped = std::ranges::find_if(
-    text, [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20; });
-  put(out, {text.begin(), escaped});
-  for (const char c : std::string_view{escaped, text.end()}) {
-    const auto code = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      out.push_back('\\');
-      out.push_back(c);
-    } else if (code < 0x20) {
-      put(out, "\\u00");
-      out.push_back(digits[code >> 4]);
-      out.push_back(digits[code & 15]);
-    } else {
-      out.push_back(c);
+/// Eight bytes at a time: subtracting `bound` from a smaller byte sets its high bit.
+bool needs_escapes(std::string_view text) {
+  constexpr std::uint64_t ones = 0x0101'0101'0101'0101;
+  const auto below = [](std::uint64_t word, unsigned bound) {
+    return (word - ones * bound) & ~word;
+  };
+  std::uint64_t found = 0;
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    found |= below(word, 0x20) | below(word ^ (ones * '"'), 1) | below(word ^ (ones * '\\'), 1);
+  }
+  return (found & (ones * 0x80)) != 0 || std::ranges::any_of(text, [](char c) {
+           return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20;
+         });
+}
+
+/// Gathers the many short pieces of a header, and appends them at once.
+class json_writer {
+public:
+  explicit json_writer(std::vector<char>& out) : out_(out) {}
+
+  void raw(std::string_view text) {
+    if (text.size() <= gathered_.size() - size_) {
+      size_ += text.copy(gathered_.data() + size_, text.size());
+      return;
+    }
+    flush();
+    put(out_, text);
+  }
+  void number(std::int32_t value) {
+    std::array<char, 11> digits{};
+    raw({digits.data(), std::to_chars(digits.begin(), digits.end(), value).ptr});
+  }
+  void quoted(std::string_view text) {
+    raw("\"");
+    needs_escapes(text) ? escaped(text) : raw(text);
+    raw("\"");
+  }
+  void flush() { put(out_, {gathered_.data(), std::exchange(size_, 0)}); }
+
+private:
+  void escaped(std::string_view text) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    flush();
+    for (const char c : text) {
+      const auto code = static_cast<unsigned char>(c);
+      if (c == '"' || c == '\\')
+        out_.insert(out_.end(), {'\\', c});
+      else if (code < 0x20)
+        out_.insert(out_.end(), {'\\', 'u', '0', '0', digits[code >> 4], digits[code & 15]});
+      else
+        out_.push_back(c);
     }
   }
-  out.push_back('"');
-}
+
+  std::vector<char>& out_;
+  std::array<char, 512> gathered_;
+  std::size_t size_ = 0;
+};
 
 struct header {
   std::int32_t code = 0;
@@ -44,30 +83,30 @@ struct header {
   const command_fields& fields;
 };
 
-void put_json(std::vector<char>& out, const header& h) {
-  put(out, "{\"code\":");
-  put(out, std::to_string(h.code));
-  if (!h.fields.empty()) {
-    put(out, ",\"extFields\":{");
-    for (const auto& [name, value] : h.fields) {
-      put_quoted(out, name);
-      out.push_back(':');
-      put_quoted(out, value);
-      out.push_back(',');
-    }
-    out.back() = '}';
+[[gnu::flatten]] void put_json(std::vector<char>& out, const header& h) {
+  json_writer to{out};
+  to.raw("{\"code\":");
+  to.number(h.code);
+  std::string_view separator = ",\"extFields\":{";
+  for (const auto& [name, value] : h.fields) {
+    to.raw(std::exchange(separator, ","));
+    to.quoted(name);
+    to.raw(":");
+    to.quoted(value);
   }
-  put(out, ",\"flag\":");
-  put(out, std::to_string(h.flag));
-  put(out, ",\"language\":\"CPP\",\"opaque\":");
-  put(out, std::to_string(h.opaque));
+  if (!h.fields.empty()) to.raw("}");
+  to.raw(",\"flag\":");
+  to.number(h.flag);
+  to.raw(",\"language\":\"CPP\",\"opaque\":");
+  to.number(h.opaque);
   if (!h.remark.empty()) {
-    put(out, ",\"remark\":");
-    put_quoted(out, h.remark);
+    to.raw(",\"remark\":");
+    to.quoted(h.remark);
   }
-  put(out, ",\"serializeTypeCurrentRPC\":\"JSON\",\"version\":");
-  put(out, std::to_string(stated_version));
-  out.push_back('}');
+  to.raw(",\"serializeTypeCurrentRPC\":\"JSON\",\"version\":");
+  to.number(stated_version);
+  to.raw("}");
+  to.flush();
 }
 
 /// Writes into room that is there: this runs for each message.

@@ -7,7 +7,7 @@
 
 #include "actors/gateway/remoting/request_limits.hpp"
 #include "messages/remoting/codes.hpp"
-#include "messages/remoting/command.hpp"
+#include "messages/remoting/command_peek.hpp"
 #include "messages/remoting/frame.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -27,8 +27,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (passed != *frames) std::abort();
     }
     for (std::span<const char> rest{*frames}; !rest.empty();) {
+      const auto peeked = peek_command(rest);
       const auto read = reader.read(rest);
       if (!read) return 0;
+      if (peeked && peeked->frame_bytes != read->frame_bytes) std::abort();
       if (read->frame_bytes > rest.size() || read->body.size() > read->frame_bytes) std::abort();
       rest = rest.subspan(read->frame_bytes);
       if (cafmq::gateway::count_batched(read->body) > read->body.size()) std::abort();

@@ -42,3 +42,17 @@ TEST_CASE("command_writing: a request of the server wants no answer") {
   CHECK(read->is_oneway());
   CHECK_FALSE(read->is_answer());
 }
+
+TEST_CASE("command_writing: JSON carries each ASCII character at each place of a text") {
+  command_reader reader;
+  for (const std::size_t size : {19, 430, 600})
+    for (std::size_t at = size - 19; at < size; ++at)
+      for (int code = 0; code < 128; ++code) {
+        std::string text(size, 'x');
+        text[at] = static_cast<char>(code);
+        std::vector<char> out;
+        append_answer(out, {header_format::json, INT32_MIN}, {{}, text});
+        const auto read = reader.read(out);
+        REQUIRE((read && read->remark == text && read->opaque == INT32_MIN));
+      }
+}
