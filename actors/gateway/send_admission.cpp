@@ -1,5 +1,6 @@
 #include "actors/gateway/send_admission.hpp"
 
+#include <algorithm>
 #include <functional>
 
 #include "messages/errors.hpp"
@@ -13,17 +14,29 @@ send_admission::duration send_admission::target() const { return timeout_ / 6; }
 void send_admission::note_input(time_point now, duration backlog) {
   input_at_ = now;
   backlog_ = backlog;
+  if (backlog > target()) stale_at_ = now;
+}
+
+bool send_admission::is_saturated(time_point now) {
+  return !windows_.empty()
+         && std::ranges::all_of(windows_, [&](auto& one) { return refuses(one.second, now); });
+}
+
+bool send_admission::refuses(window& sends, time_point now) const {
+  collect(sends, now);
+  if (backlog_ > target()) return true;
+  // Without a limit, the socket would fill again as soon as refusals have emptied it.
+  const bool was_stale = now < stale_at_ + timeout_;
+  if (!was_stale && now >= sends.limited_until) return false;
+  if (sends.open < std::max(open_sends_min, sends.open_max / (was_stale ? 2 : 1))) return false;
+  sends.limited_until = now + timeout_;
+  return true;
 }
 
 send_admission::permit send_admission::admit(std::string_view broker, time_point now) {
   constexpr int cohorts_per_target = 32;
   auto& sends = window_of(broker);
-  collect(sends, now);
-  if (is_input_stale()) return nullptr;
-  if (now < sends.limited_until && sends.open >= sends.open_max) {
-    sends.limited_until = now + timeout_;
-    return nullptr;
-  }
+  if (refuses(sends, now)) return nullptr;
   permit result;
   if (!sends.cohorts.empty() && now - sends.cohorts.back().admitted < target() / cohorts_per_target)
     result = sends.cohorts.back().shared.lock();

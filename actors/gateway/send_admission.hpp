@@ -34,8 +34,11 @@ public:
 
   /// For each input of the session. `backlog` is as in `client_input`.
   void note_input(time_point now, duration backlog);
-  /// `admit` would refuse each send of the last input, so they need not be parsed.
-  bool is_input_stale() const { return is_on() && backlog_ > target(); }
+  /// `admit` would refuse a send to each broker that the connection has used, so the remaining
+  /// sends of this input need not be parsed.
+  bool is_saturated(time_point now);
+  /// The node has lately not kept up with reading this connection.
+  bool is_short_of_cpu(time_point now) const { return now < stale_at_ + 10 * timeout_; }
   /// Null: refuse the send with `overload_error`. Pre: `is_on`.
   permit admit(std::string_view broker, time_point now);
   /// For `send_batch::deadline`, of a send in the last input.
@@ -59,11 +62,13 @@ private:
 
   duration target() const;
   window& window_of(std::string_view broker);
+  bool refuses(window& sends, time_point now) const;
   void collect(window& sends, time_point now) const;
 
   duration timeout_{};
   time_point input_at_;
   duration backlog_{};
+  time_point stale_at_ = time_point::min();
   std::map<std::size_t, window> windows_; // by the hash of the broker name
 };
 

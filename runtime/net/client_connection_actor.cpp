@@ -323,7 +323,9 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   state.last_read_bytes = received.size();
   // Room for the whole frame saves copying it, and is in proportion to what has arrived.
   const auto expected = std::clamp(state.cutter.missing(), received.size(), 8 * received.size());
-  auto& said = state.cutter.input(expected);
+  // A TLS record of up to 16 KiB may have begun in the last read.
+  const auto completed_record = state.tls && received.size() > 16'384 ? 16'384U : 0U;
+  auto& said = state.cutter.input(expected + completed_record);
   if (!understand(self, received, said)) return hang_up(self);
   if (state.is_site_link && !state.site) return take_greeting(self, said);
   if (!state.take_direct_frame(said)) return;
@@ -335,7 +337,7 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   if (!state.is_grpc && !said.empty())
     state.is_grpc = !state.is_learner() && said.front() == gateway::grpc::first_byte;
   if (state.is_grpc.value_or(false)) {
-    client_reading::size_next_read(self, received.size(), client_reading::large_read_bytes);
+    client_reading::size_next_read(self, received.size(), client_reading::grpc_read_limit(state));
     return take_grpc_bytes(self, std::exchange(said, {}));
   }
   auto frames = state.cutter.take({});

@@ -27,9 +27,9 @@ using pointer = caf::stateful_actor<client_connection_state, caf::io::broker>*;
 
 inline constexpr std::size_t read_bytes_max = std::size_t{16} * 1024;
 inline constexpr std::size_t large_read_bytes = std::size_t{256} * 1024; // of a much longer frame
-/// For a client whose input has waited that long. Larger batches cost less per request.
-inline constexpr std::size_t backlog_read_bytes = std::size_t{64} * 1024;
-inline constexpr std::chrono::milliseconds long_backlog{250};
+/// For a client that sends several requests per read. Larger batches cost less per request.
+inline constexpr std::size_t pipelined_read_bytes = std::size_t{64} * 1024;
+inline constexpr std::size_t pipelined_requests_min = 4;
 
 /// The buffer grows with what has arrived, not with what a frame announces.
 inline void size_next_read(pointer self, std::size_t received, std::size_t most) {
@@ -41,8 +41,14 @@ inline void size_next_read(pointer self, std::size_t received, std::size_t most)
 
 /// For remoting. Not far beyond a large frame, because what follows it is copied once more.
 inline std::size_t frame_read_limit(const client_connection_state& state) {
-  const auto usual = state.backlog.wait() > long_backlog ? backlog_read_bytes : read_bytes_max;
+  const auto usual =
+    state.cutter.count() >= pipelined_requests_min ? pipelined_read_bytes : read_bytes_max;
   return std::clamp(state.cutter.missing(), usual, large_read_bytes);
+}
+
+/// While input waits, large reads would delay the responses to the loop's other clients.
+inline std::size_t grpc_read_limit(const client_connection_state& state) {
+  return state.backlog.wait().count() > 0 ? pipelined_read_bytes : large_read_bytes;
 }
 
 /// True: the client is not read for now, and a timer limits the pause.

@@ -92,6 +92,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto first = start + frame(0, 0, 1, input.substr(0, cut));
   if (messages_in(first + frame(0, 1, 1, input.substr(cut)), first.size()) != whole) std::abort();
   if (input.starts_with(std::string(5, '\0')) && whole.empty()) std::abort();
+  for (const auto& event : http2_transport{}.receive(start + input, {}, "/"))
+    if (event.stream == 1) std::abort();
   translate(input);
   return 0;
 }

@@ -165,29 +165,34 @@ time_point deadline_of(std::chrono::milliseconds timeout, time_point now) {
   return now + timeout - std::min<std::chrono::milliseconds>(timeout / 10, 100ms);
 }
 
-/// Under overload most calls end here, so the response is built once.
-void refuse_for_overload(pointer self, stream_id stream) {
-  thread_local const auto response = [] {
-    pb::StatusResponse result;
-    write(*result.mutable_status(), verdict_of(overload_error()));
-    return result;
-  }();
-  write_to(self, stream, response);
-  finish(self, stream);
+/// False: the session has ended.
+bool serve_calls_in(pointer self, std::string_view bytes, time_point now) {
+  auto& session = self->state;
+  static const auto send_path = std::string{method_prefix} + "SendMessage";
+  const bool resets_sends =
+    session.admission.is_short_of_cpu(now) && session.admission.is_saturated(now);
+  auto events =
+    session.transport.receive(bytes, now, resets_sends ? send_path : std::string_view{});
+  for (const auto stream : session.transport.take_cancelled())
+    cancel(self, stream);
+  if (!events.empty() && !count_memory(self)) return false;
+  for (auto& event : events)
+    serve(self, std::move(event));
+  return true;
 }
 
 void take_input(pointer self, const client_input& input) {
   auto& session = self->state;
   if (session.is_closed) return;
   session.unsettled_bytes += input.frames.size();
-  session.admission.note_input(self->clock().now(), input.backlog);
-  auto events =
-    session.transport.receive({input.frames.data(), input.frames.size()}, self->clock().now());
-  for (const auto stream : session.transport.take_cancelled())
-    cancel(self, stream);
-  if (!count_memory(self)) return;
-  for (auto& event : events)
-    serve(self, std::move(event));
+  const auto now = self->clock().now();
+  session.admission.note_input(now, input.backlog);
+  // In slices, so that few sends are parsed after the last that is admitted, and each refused call
+  // reuses the memory of the one before.
+  const std::string_view bytes{input.frames.data(), input.frames.size()};
+  const auto slice = session.admission.is_on() ? std::size_t{4} * 1024 : bytes.size();
+  for (std::size_t at = 0; at < bytes.size(); at += slice)
+    if (!serve_calls_in(self, bytes.substr(at, slice), now)) return;
   if (!count_memory(self)) return;
   if (input.is_stopping) begin_stopping(self);
   session.relay->flush();
@@ -284,9 +289,6 @@ void serve(pointer self, call_event event, std::shared_ptr<memory_lease> memory)
   const bool is_stream = is_telemetry(headers);
   if (event.is_end && is_stream) return finish(self, stream);
   if (event.is_end) return finish(self, stream, call_status::internal, "the call has no request");
-  if (session.admission.is_input_stale() && found->name == "SendMessage"
-      && session.parts->refusal.empty())
-    return refuse_for_overload(self, stream);
   const auto timeout =
     is_stream ? settings_limit : std::min(headers.timeout.value_or(call_limit), call_limit);
   call to{stream,

@@ -26,6 +26,13 @@ nghttp2_nv header(std::string_view name, std::string_view value) {
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
 
+/// Of string literals, which nghttp2 need not copy.
+nghttp2_nv constant_header(std::string_view name, std::string_view value) {
+  auto result = header(name, value);
+  result.flags = NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE;
+  return result;
+}
+
 std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
@@ -59,15 +66,24 @@ struct http2_transport::callbacks {
   static http2_transport& of(void* self) { return *static_cast<http2_transport*>(self); }
 
   static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
-    if (opens_stream(*frame)) of(self).streams_.try_emplace(frame->hd.stream_id);
+    auto& streams = of(self).streams_;
+    if (opens_stream(*frame)) streams.try_emplace(streams.end(), frame->hd.stream_id);
     return 0;
   }
 
-  static int take_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
-                         std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
-                         std::uint8_t, void* self) {
+  static int take_header(nghttp2_session* session, const nghttp2_frame* frame,
+                         const std::uint8_t* name, std::size_t name_size, const std::uint8_t* value,
+                         std::size_t value_size, std::uint8_t, void* self) {
     auto* call = of(self).find_open(frame->hd.stream_id);
     if (call == nullptr || !opens_stream(*frame)) return 0;
+    if (const auto refused = of(self).refused_path_; !refused.empty()
+                                                     && text_of(value, value_size) == refused
+                                                     && text_of(name, name_size) == ":path") {
+      call->is_finished = true;
+      nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
+                                NGHTTP2_ENHANCE_YOUR_CALM);
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // nghttp2 discards the rest of the call
+    }
     call->header_bytes += name_size + value_size + header_overhead_bytes;
     if (call->header_bytes <= header_bytes_max)
       call->headers->set(text_of(name, name_size), text_of(value, value_size));
@@ -128,7 +144,9 @@ struct http2_transport::callbacks {
     if (!call.is_finished) return static_cast<ssize_t>(size);
     *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
     const auto status = std::to_string(static_cast<int>(call.status));
-    const std::array trailers{header("grpc-status", status), header("grpc-message", call.reason)};
+    const std::array trailers{call.status == call_status::ok ? constant_header("grpc-status", "0")
+                                                             : header("grpc-status", status),
+                              header("grpc-message", call.reason)};
     nghttp2_submit_trailer(session, id, trailers.data(), call.reason.empty() ? 1 : 2);
     return static_cast<ssize_t>(size);
   }
@@ -162,8 +180,10 @@ http2_transport::~http2_transport() { nghttp2_session_del(session_); }
 
 // -- input ----------------------------------------------------------------------------------------
 
-std::vector<call_event> http2_transport::receive(std::string_view bytes, time_point now) {
+std::vector<call_event> http2_transport::receive(std::string_view bytes, time_point now,
+                                                 std::string_view refused_path) {
   if (!problem_.empty()) return {};
+  refused_path_ = refused_path;
   if (now - period_start_ >= reset_period) {
     period_start_ = now;
     resets_ = 0;
@@ -175,12 +195,15 @@ std::vector<call_event> http2_transport::receive(std::string_view bytes, time_po
   else if (resets_ > resets_max)
     give_up("it cancelled more than " + std::to_string(resets_max) + " calls in "
             + std::to_string(reset_period.count()) + " s");
+  if (!refused_path.empty()) serialize(); // frees the refused calls while they are in the CPU cache
   if (!problem_.empty()) events_.clear();
   return std::exchange(events_, {});
 }
 
 http2_transport::stream* http2_transport::find_open(stream_id id) {
-  const auto found = streams_.find(id);
+  if (streams_.empty()) return nullptr;
+  const auto newest = std::prev(streams_.end());
+  const auto found = newest->first == id ? newest : streams_.find(id);
   return found == streams_.end() || found->second.is_finished ? nullptr : &found->second;
 }
 
@@ -289,8 +312,8 @@ void http2_transport::respond(stream_id id, stream& call) {
     return;
   }
   const auto status = std::to_string(static_cast<int>(call.status));
-  const std::array headers{header(":status", call.headers->is_grpc ? "200" : "415"),
-                           header("content-type", "application/grpc"),
+  const std::array headers{constant_header(":status", call.headers->is_grpc ? "200" : "415"),
+                           constant_header("content-type", "application/grpc"),
                            header("grpc-status", status), header("grpc-message", call.reason)};
   const nghttp2_data_provider source{{}, callbacks::read_output};
   if (call.is_finished) // without a message, the trailers are part of the headers
@@ -343,14 +366,18 @@ void http2_transport::give_up(std::string problem) {
 }
 
 std::vector<char> http2_transport::take_output() {
-  std::vector<char> result;
+  serialize();
+  return std::exchange(serialized_, {});
+}
+
+void http2_transport::serialize() {
   for (;;) {
     const std::uint8_t* bytes = nullptr;
     const auto size = nghttp2_session_mem_send(session_, &bytes);
     if (size < 0 && problem_.empty()) problem_ = nghttp2_strerror(static_cast<int>(size));
-    if (size <= 0) return result;
+    if (size <= 0) return;
     const auto text = text_of(bytes, static_cast<std::size_t>(size));
-    result.insert(result.end(), text.begin(), text.end());
+    serialized_.insert(serialized_.end(), text.begin(), text.end());
   }
 }
 

@@ -69,7 +69,10 @@ public:
   http2_transport& operator=(const http2_transport&) = delete;
 
   /// Returns whole messages. It refuses a call that breaks a limit by itself.
-  std::vector<call_event> receive(std::string_view bytes, time_point now);
+  /// New calls of `refused_path` are reset with ENHANCE_YOUR_CALM, which gRPC clients report as
+  /// RESOURCE_EXHAUSTED. That costs far less than any response.
+  std::vector<call_event> receive(std::string_view bytes, time_point now,
+                                  std::string_view refused_path = {});
 
   /// False once the call is finished or cancelled. Writing to it then does nothing.
   bool is_open(stream_id id) const;
@@ -122,10 +125,13 @@ private:
   void count_received(stream& call);
   void close(stream_id id);
   void respond(stream_id id, stream& call);
+  void serialize();
   void give_up(std::string problem);
 
   nghttp2_session* session_ = nullptr;
   std::map<stream_id, stream> streams_;
+  std::string_view refused_path_; ///< during `receive`
+  std::vector<char> serialized_;
   std::vector<call_event> events_;
   std::deque<stream_id> long_messages_; ///< that wait for room
   std::vector<stream_id> cancelled_;

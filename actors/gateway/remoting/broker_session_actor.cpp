@@ -387,6 +387,7 @@ void take_input(session_pointer self, const client_input& input) {
   if (pass_between_sessions(self, input)) return;
   const auto now = self->clock().now();
   self->state.admission.note_input(now, input.backlog);
+  client_output refusals;
   const bool is_readable = read_requests(
     input,
     [=](const command& reply, const answer_slip& to) {
@@ -399,7 +400,12 @@ void take_input(session_pointer self, const client_input& input) {
           || !self->state.doubted.empty())
         return serve(self, request, to);
       answer(self, to, overload_response());
+    },
+    [&](std::span<const char>& rest) {
+      if (!input.tunnel && self->state.doubted.empty() && self->state.admission.is_saturated(now))
+        refuse_leading_sends(rest, refusals);
     });
+  if (!refusals.frames.empty()) self->send(self->state.parts->client, std::move(refusals));
   self->state.sends.flush();
   if (is_readable) return;
   self->state.sends.drain();

@@ -331,6 +331,10 @@ void take_input(pointer self, const client_input& input) {
         return table.take_request(request, std::move(route), to, now);
       remoting::append_answer(refusals.frames, to, overload_response());
       refusals.settled_bytes += to.request_bytes;
+    },
+    [&](std::span<const char>& rest) {
+      if (!self->state.is_stopping && self->state.admission.is_saturated(now))
+        refuse_leading_sends(rest, refusals);
     });
   if (!refusals.frames.empty()) self->send(self->state.parts.client, std::move(refusals));
   act(self);

@@ -11,10 +11,13 @@ namespace cafmq::gateway {
 
 /// Calls `serve(request, slip)` for each request, and `settle(answer, slip)` for each answer of the
 /// client, which makes room, too. False: a frame cannot be read, and a line of the log says why.
-template <class Settle, class Serve>
-bool read_requests(const client_input& input, Settle settle, Serve serve) {
+/// Before each frame, `skip(rest)` may deal with some frames itself, and remove them.
+template <class Settle, class Serve, class Skip>
+bool read_requests(const client_input& input, Settle settle, Serve serve, Skip skip) {
   thread_local remoting::command_reader reader; // its buffers would be most of an idle session
   for (std::span<const char> rest{input.frames}; !rest.empty();) {
+    skip(rest);
+    if (rest.empty()) break;
     const auto request = reader.read(rest);
     if (!request) {
       if (input.tunnel
@@ -38,6 +41,10 @@ bool read_requests(const client_input& input, Settle settle, Serve serve) {
     rest = rest.subspan(request->frame_bytes);
   }
   return true;
+}
+
+bool read_requests(const client_input& input, auto settle, auto serve) {
+  return read_requests(input, settle, serve, [](std::span<const char>) {});
 }
 
 } // namespace cafmq::gateway

@@ -76,17 +76,28 @@ TEST_CASE_FIXTURE(model, "send_admission: pauses of a client are not latency") {
 TEST_CASE_FIXTURE(model, "send_admission: an overloaded broker does not limit another") {
   run(2s, 3, 1);
   CHECK_FALSE(admission.admit("a", now));
+  CHECK(admission.is_saturated(now));
   CHECK(admission.admit("b", now));
+  CHECK_FALSE(admission.is_saturated(now));
 }
 
 TEST_CASE_FIXTURE(model, "send_admission: the wait in the socket counts") {
   admission.note_input(now, 501ms);
-  CHECK(admission.is_input_stale());
   CHECK_FALSE(admission.admit("a", now));
+  CHECK(admission.is_saturated(now));
   admission.note_input(now, 500ms);
-  CHECK_FALSE(admission.is_input_stale());
+  CHECK_FALSE(admission.is_saturated(now));
   CHECK(admission.admit("a", now));
   CHECK(admission.deadline() == now + 2'500ms);
+}
+
+TEST_CASE_FIXTURE(model,
+                  "send_admission: a long wait in the socket limits open sends for a timeout") {
+  admission.note_input(now, 501ms);
+  admission.note_input(now, 0ms);
+  CHECK(run(1ms, 100, 0).refused == 100 - send_admission::open_sends_min);
+  run(3s, 0, 10);
+  CHECK(run(1ms, 5'000, 0).refused == 0);
 }
 
 } // namespace cafmq::send_admission_test

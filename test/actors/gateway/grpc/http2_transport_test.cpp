@@ -20,7 +20,8 @@ struct connection {
   bool exchange_once(std::size_t piece = SIZE_MAX) {
     const auto sent = client.take_output();
     for (std::size_t at = 0; at < sent.size(); at += std::min(piece, sent.size()))
-      for (auto& event : server.receive(std::string_view{sent}.substr(at, piece), now))
+      for (auto& event :
+           server.receive(std::string_view{sent}.substr(at, piece), now, refused_path))
         if (!event.is_end) messages.push_back(std::move(event));
     const auto answered = server.take_output();
     client.receive(answered);
@@ -40,6 +41,7 @@ struct connection {
   test::http2_client client;
   http2_transport server;
   http2_transport::time_point now{1h};
+  std::string_view refused_path;
   std::vector<call_event> messages;
   std::size_t bytes_sent = 0;
 };
@@ -77,6 +79,26 @@ TEST_CASE("http2_transport: a stream carries more short messages than its first 
   c.client.start("Telemetry", all, {}, true);
   c.exchange();
   CHECK(c.messages.size() == 20);
+}
+
+TEST_CASE("http2_transport: the calls of a refused method are reset, and no others") {
+  for (const std::size_t size : {0, 10'000, 70'000}) {
+    connection c;
+    c.refused_path = "/apache.rocketmq.v2.MessagingService/SendMessage";
+    for (int i = 0; i < 1'100; ++i) { // beyond the connection's window, and its limit of resets
+      const auto id = c.client.start("SendMessage", framed(std::string(size, 'x')));
+      c.exchange(size / 20 + 1);
+      REQUIRE(c.client.calls[id].is_closed);
+      REQUIRE(c.client.calls[id].headers.empty());
+    }
+    CHECK(c.server.held_bytes() == 0);
+    c.client.start("AckMessage", framed("x"));
+    c.exchange();
+    c.refused_path = {};
+    c.client.start("SendMessage", framed("x"));
+    c.exchange();
+    CHECK(c.messages.size() == 2);
+  }
 }
 
 TEST_CASE("http2_transport: a call that breaks a limit is refused, and the connection goes on") {

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/grpc/grpc_stage.hpp"
+#include "actors/gateway/remoting/request_admission.hpp"
 #include "actors/rules/send_deadline.hpp"
 #include "messages/remoting/command.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
@@ -53,6 +54,32 @@ TEST_CASE("overload: brokers and proxies refuse stale remoting sends only with a
   }
 }
 
+TEST_CASE("overload: refusing without parsing stops at the first request that is exempt") {
+  using namespace remoting;
+  using enum header_format;
+  constexpr auto send = request_code::send_message_v2;
+  std::vector<std::vector<char>> exempt(4);
+  append_request(exempt[0], json, request_code::pull_message, 3, 0, {});
+  append_request(exempt[1], json, send, 3, oneway_flag, {{"flag", "0"}});
+  append_request(exempt[2], json, send, 3, answer_flag, {});
+  append_request(exempt[3], binary, send, 3, 0, {{repeated_field, "true"}});
+  for (const auto& last : exempt) {
+    std::vector<char> frames, expected;
+    for (const auto format : {json, binary}) {
+      append_request(frames, format, send, -7, 0, {{"opaque", "9"}}, "x");
+      append_answer(expected, {format, -7}, gateway::overload_response());
+    }
+    const auto settled = frames.size() + 2 * gateway::request_overhead;
+    frames.insert(frames.end(), last.begin(), last.end());
+    std::span<const char> rest{frames};
+    gateway::client_output refusals;
+    gateway::refuse_leading_sends(rest, refusals);
+    CHECK(rest.size() == last.size());
+    CHECK(refusals.frames == expected);
+    CHECK(refusals.settled_bytes == settled);
+  }
+}
+
 TEST_CASE("overload: a stale gRPC send is refused") {
   grpc_cluster cluster;
   cluster.send_timeout = 3s;
@@ -65,6 +92,9 @@ TEST_CASE("overload: a stale gRPC send is refused") {
       .code();
   };
   CHECK(status_after(1s) == pb::TOO_MANY_REQUESTS);
+  const auto reset = client.start("SendMessage", send_of("x"));
+  CHECK(client.await<pb::SendMessageResponse>(reset).empty());
+  CHECK(client.http.calls.at(reset).headers.empty());
   CHECK(status_after(0s) == pb::OK);
   CHECK(cluster.stored("orders") == 1);
 }
