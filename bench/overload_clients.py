@@ -15,7 +15,6 @@ import time
 from lib.processes import BenchError
 from peers.remoting_request import signed
 
-HOST = "127.0.0.1"
 SEND_MESSAGE = 310
 BODY = b"x" * 1024
 LIMIT_SECONDS = 120
@@ -28,6 +27,7 @@ class Target:
     user: tuple[str, str]
     topic: str
     is_grpc: bool = False
+    host: str = "127.0.0.1"
 
     def tls(self) -> ssl.SSLContext:
         return ssl.create_default_context(cafile=self.authority)
@@ -54,7 +54,8 @@ class LightClient:
 
     def __init__(self, target: Target) -> None:
         self._frame = target.send_frame()
-        self._socket = target.tls().wrap_socket(socket.create_connection((HOST, target.port), LIMIT_SECONDS), server_hostname=HOST)
+        plain = socket.create_connection((target.host, target.port), LIMIT_SECONDS)
+        self._socket = target.tls().wrap_socket(plain, server_hostname=target.host)
         self.refused = 0
 
     def latencies_ms(self, seconds: float) -> list[float]:
@@ -75,9 +76,9 @@ class LightClient:
 class ReturningClient:
     """Its TLS hello is made ahead, so that the clients arrive faster than one process could start handshakes."""
 
-    def __init__(self, tls: ssl.SSLContext, frame: bytes) -> None:
+    def __init__(self, tls: ssl.SSLContext, host: str, frame: bytes) -> None:
         self.incoming, self.outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
-        self._session = tls.wrap_bio(self.incoming, self.outgoing, server_hostname=HOST)
+        self._session = tls.wrap_bio(self.incoming, self.outgoing, server_hostname=host)
         self._unsent, self._received = frame, bytearray()
         self.advance()
 
@@ -94,11 +95,11 @@ class ReturningClient:
 def reconnect(target: Target, count: int) -> dict[str, float]:
     """All clients connect at once, and each sends one message."""
     tls, frame, served = target.tls(), target.send_frame(), 0
-    clients = [ReturningClient(tls, frame) for _ in range(count)]
+    clients = [ReturningClient(tls, target.host, frame) for _ in range(count)]
     with contextlib.ExitStack() as cleanup, selectors.DefaultSelector() as waiting:
         begin, cpu = time.monotonic(), time.process_time()
         for client in clients:
-            connection = cleanup.enter_context(socket.create_connection((HOST, target.port), LIMIT_SECONDS))
+            connection = cleanup.enter_context(socket.create_connection((target.host, target.port), LIMIT_SECONDS))
             connection.sendall(client.outgoing.read())
             waiting.register(connection, selectors.EVENT_READ, (connection, client))
         connected = time.monotonic()

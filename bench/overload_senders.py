@@ -7,7 +7,7 @@ import re
 import struct
 import time
 
-from overload_clients import BODY, HOST, Target
+from overload_clients import BODY, Target
 
 BURST = 16
 TIMEOUT_MS = 3000  # of a send in RocketMQ's clients
@@ -103,7 +103,7 @@ class GrpcSender(Sender):
         super().__init__(counts)
         (user, secret), date = target.user, time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         signature = hmac.new(secret.encode(), date.encode(), "sha1").hexdigest().upper()
-        headers = [(":method", "POST"), (":scheme", "https"), (":authority", HOST),
+        headers = [(":method", "POST"), (":scheme", "https"), (":authority", target.host),
                    (":path", "/apache.rocketmq.v2.MessagingService/SendMessage"), ("content-type", "application/grpc"),
                    ("grpc-timeout", f"{TIMEOUT_MS}m"), ("x-mq-client-id", f"flood-{number}"), ("x-mq-date-time", date),
                    ("authorization", f"MQv2-HMAC-SHA1 Credential={user}, SignedHeaders=x-mq-date-time, Signature={signature}")]
@@ -154,7 +154,8 @@ async def _flood(target: Target, connections: int, seconds: float, rate: float) 
     senders = [(GrpcSender if target.is_grpc else RemotingSender)(counts, target, number) for number in range(connections)]
     unconnected, tls = iter(senders), target.tls()
     for sender in senders:
-        sender.transport, _ = await asyncio.get_running_loop().create_connection(lambda: next(unconnected), HOST, target.port, ssl=tls)
+        sender.transport, _ = await asyncio.get_running_loop().create_connection(
+            lambda: next(unconnected), target.host, target.port, ssl=tls)
     begin, cpu = time.monotonic(), time.process_time()
     for sender in senders:
         sender.is_closed_loop = not rate
