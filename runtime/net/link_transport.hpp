@@ -42,8 +42,9 @@ public:
   /// Reads nothing when the turn is over. The loop reports the socket again in its next poll.
   rw_state read_some(std::size_t& result, int socket, void* to, std::size_t size) {
     result = 0;
-    const auto turn_max = is_direct ? client_turn_bytes : native_turn_bytes;
-    if (turn_bytes_ >= turn_max && !must_read_more(socket, size)) return rw_state::success;
+    const bool is_over = is_direct ? turn_bytes_ > 0 && turn_bytes_ + size > client_turn_bytes
+                                   : turn_bytes_ >= native_turn_bytes;
+    if (is_over && !must_read_more(socket, size)) return rw_state::success;
     const auto state = read_next(result, socket, to, size);
     turn_bytes_ += result;
     return state;
