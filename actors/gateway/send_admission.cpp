@@ -28,7 +28,10 @@ bool send_admission::refuses(window& sends, time_point now) const {
   // Without a limit, the socket would fill again as soon as refusals have emptied it.
   const bool was_stale = now < stale_at_ + timeout_;
   if (!was_stale && now >= sends.limited_until) return false;
-  if (sends.open < std::max(open_sends_min, sends.open_max / (was_stale ? 2 : 1))) return false;
+  // Far fewer than a gRPC client's streams, so that its waiting calls arrive and are refused.
+  constexpr std::size_t stale_open_max = 256;
+  const auto limit = was_stale ? std::min(sends.open_max / 2, stale_open_max) : sends.open_max;
+  if (sends.open < std::max(open_sends_min, limit)) return false;
   sends.limited_until = now + timeout_;
   return true;
 }

@@ -25,6 +25,7 @@ constexpr int endpoints_max = 64;
 /// its size.
 constexpr std::size_t call_overhead_bytes = 1'024;
 constexpr std::size_t parsed_bytes_factor = 16;
+constexpr std::uint32_t expired_sends_max = 64; // more in a `reset_period` mean overload
 constexpr std::size_t kept_entry_bytes = 256;
 constexpr std::chrono::milliseconds call_limit = 60s;
 /// Within it the SDKs wait for their settings, although the stream has no such deadline.
@@ -171,8 +172,12 @@ bool serve_calls_in(pointer self, std::string_view bytes, time_point now) {
   static const auto send_path = std::string{method_prefix} + "SendMessage";
   const bool resets_sends =
     session.admission.is_short_of_cpu(now) && session.admission.is_saturated(now);
+  const auto expired = std::max(session.transport.expired_sends(), expired_sends_max);
   auto events =
     session.transport.receive(bytes, now, resets_sends ? send_path : std::string_view{});
+  // Calls beyond `streams_max` wait in the client, which shows only when their deadlines expire.
+  if (session.transport.expired_sends() > expired)
+    session.admission.note_input(now, session.parts->place.send_timeout);
   for (const auto stream : session.transport.take_cancelled())
     cancel(self, stream);
   if (!events.empty() && !count_memory(self)) return false;

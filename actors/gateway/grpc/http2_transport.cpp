@@ -17,6 +17,7 @@ constexpr std::size_t short_message_bytes = 32'000;
 constexpr std::int32_t connection_window_bytes = 8 * 1024 * 1024;
 constexpr std::size_t header_overhead_bytes = 32; // RFC 9113, section 6.5.2
 constexpr std::size_t stream_overhead_bytes = 1'024;
+constexpr std::uint64_t reset_frames_per_second_max = 100'000;
 constexpr std::size_t reason_bytes_max = 1'024;
 
 nghttp2_nv header(std::string_view name, std::string_view value) {
@@ -164,6 +165,9 @@ http2_transport::http2_transport() {
     nghttp2_session_callbacks_set_on_frame_send_callback(table, callbacks::frame_sent);
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
+    // The default also counts expired and finished calls, and allows only 33 a second.
+    nghttp2_option_set_stream_reset_rate_limit(options, reset_frames_per_second_max,
+                                               reset_frames_per_second_max);
     nghttp2_session_server_new2(&session_, table, this, options);
   }
   nghttp2_option_del(options);
@@ -186,7 +190,7 @@ std::vector<call_event> http2_transport::receive(std::string_view bytes, time_po
   refused_path_ = refused_path;
   if (now - period_start_ >= reset_period) {
     period_start_ = now;
-    resets_ = 0;
+    resets_ = expired_sends_ = 0;
   }
   const auto read = nghttp2_session_mem_recv(
     session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
@@ -284,11 +288,18 @@ void http2_transport::admit_long_messages() {
   }
 }
 
+void http2_transport::count_reset(const call_headers& headers) {
+  if (headers.timeout && headers.path.ends_with("/SendMessage"))
+    ++expired_sends_;
+  else if (!headers.timeout || !headers.path.ends_with("/AckMessage"))
+    ++resets_;
+}
+
 void http2_transport::close(stream_id id) {
   const auto found = streams_.extract(id);
   if (found.empty()) return;
   const auto& call = found.mapped();
-  if (!call.is_finished) ++resets_;
+  if (!call.is_finished) count_reset(*call.headers);
   if (!call.is_finished || !call.output.empty()) cancelled_.push_back(id);
   received_bytes_ -= call.received_bytes;
   unsent_bytes_ -= call.output.size() - call.sent_bytes;

@@ -34,6 +34,8 @@ inline constexpr std::size_t arriving_bytes_max = 2 * message_bytes_max;
 /// Responses for which the client's flow control has no room.
 inline constexpr std::size_t unsent_bytes_max = std::size_t{64} * 1024 * 1024;
 /// Calls that end without a response, in each `reset_period`. A client may cancel all its calls.
+/// Sends and acknowledgements with a deadline do not count: under overload any number can expire,
+/// and the session limits their memory until it has finished them.
 inline constexpr std::uint32_t resets_max = streams_max;
 inline constexpr std::chrono::seconds reset_period{10};
 
@@ -91,6 +93,8 @@ public:
   std::size_t held_bytes() const { return received_bytes_ + unsent_bytes_; }
   /// The calls that have ended before their response was sent, since this was last asked.
   std::vector<stream_id> take_cancelled() { return std::exchange(cancelled_, {}); }
+  /// The sends with a deadline that were cancelled in this `reset_period`.
+  std::uint32_t expired_sends() const { return expired_sends_; }
   /// The connection is gone: it cancels all calls, and is over.
   void abandon();
   /// Close the connection after `take_output`.
@@ -123,6 +127,7 @@ private:
   void end_message(stream_id id, stream& call);
   void admit_long_messages();
   void count_received(stream& call);
+  void count_reset(const call_headers& headers);
   void close(stream_id id);
   void respond(stream_id id, stream& call);
   void serialize();
@@ -139,6 +144,7 @@ private:
   std::size_t arriving_bytes_ = 0;
   std::size_t unsent_bytes_ = 0;
   std::uint32_t resets_ = 0;
+  std::uint32_t expired_sends_ = 0;
   time_point period_start_{};
   std::string problem_;
 };

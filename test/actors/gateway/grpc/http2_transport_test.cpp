@@ -151,6 +151,19 @@ TEST_CASE("http2_transport: a flood of cancelled calls ends the connection") {
   CHECK(c.server.is_over());
 }
 
+TEST_CASE("http2_transport: expired sends and acknowledgements do not end the connection") {
+  for (const std::string method : {"SendMessage", "AckMessage", "ReceiveMessage"}) {
+    connection c;
+    for (std::uint32_t i = 0; i < 2 * resets_max && !c.server.is_over(); ++i) {
+      const auto id = c.client.start(method, framed("x"), {{"grpc-timeout", "3S"}});
+      c.exchange();
+      c.client.cancel(id);
+      c.exchange();
+    }
+    CHECK(c.server.is_over() == (method == "ReceiveMessage"));
+  }
+}
+
 TEST_CASE("http2_transport: a client that does not read is disconnected") {
   connection c{false};
   const auto id = c.client.start("A", framed("x"));

@@ -99,6 +99,25 @@ TEST_CASE("overload: a stale gRPC send is refused") {
   CHECK(cluster.stored("orders") == 1);
 }
 
+TEST_CASE("overload: many expired gRPC sends limit the open ones") {
+  for (const int expired : {64, 65}) {
+    grpc_cluster cluster;
+    cluster.send_timeout = 3s;
+    grpc_client client{cluster};
+    for (int i = 0; i < expired; ++i) {
+      const auto id = client.http.start("SendMessage", "", client.headers, true);
+      client.exchange();
+      client.http.cancel(id);
+      client.exchange();
+    }
+    for (int i = 0; i < 300; ++i)
+      client.http.start("SendMessage", framed(send_of("x").SerializeAsString()), client.headers);
+    client.exchange();
+    cluster.system.advance(1s);
+    CHECK(cluster.stored("orders") == (expired == 64 ? 300 : 8));
+  }
+}
+
 TEST_CASE("overload: the log drops a send after its deadline, unless it is repeated") {
   log_stage stage{flush_disk_type::async_flush};
   auto batch = batch_of("orders", 0, {"x"});
