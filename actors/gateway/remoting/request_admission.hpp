@@ -30,11 +30,7 @@ inline bool admit_request(send_admission& admission, const remoting::command& re
   return to.permit || is_repeated_send(request, to);
 }
 
-inline const remoting::answer& overload_response() {
-  static const remoting::answer response{remoting::response_code::system_busy,
-                                         sentence(overload_error())};
-  return response;
-}
+const remoting::answer& overload_response();
 
 /// Refuses the sends at the front of `frames`, and removes them. At three times the peak load, this
 /// must cost less than a tenth of storing them. Pre: `is_saturated`; the frames are from a socket.
