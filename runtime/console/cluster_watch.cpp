@@ -6,6 +6,8 @@
 
 #include "actors/support/thread_name.hpp"
 #include "runtime/admin/reports/group_findings.hpp"
+#include "runtime/client/client_core.hpp"
+#include "runtime/net/link_reuse.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::web {
@@ -30,11 +32,19 @@ std::chrono::steady_clock::time_point next_unwatched_look(std::chrono::steady_cl
   return now + period - (now.time_since_epoch() + phase) % period;
 }
 
+/// It has an actor system of its own, so no large response queues in front of the node's leases.
+client polling_client(client_config config) {
+  const visit here;
+  client result{std::move(config), {.log = [](const log_line&) {}}};
+  if (result.core()->config().protocol == client_protocol::native)
+    enable_link_reuse(result.core()->connector());
+  return result;
+}
+
 } // namespace
 
 cluster_watch::cluster_watch(client_config config)
-    : client_(std::move(config), {.log = [](const log_line&) {}}), cluster_(client_),
-      thread_([this] { run(); }) {}
+    : client_(polling_client(std::move(config))), cluster_(client_), thread_([this] { run(); }) {}
 
 cluster_watch::~cluster_watch() {
   {

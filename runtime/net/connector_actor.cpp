@@ -4,8 +4,10 @@
 #include <caf/io/basp_broker.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/io/network/multiplexer.hpp>
+#include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <functional>
 #include <map>
 #include <set>
 #include <sys/socket.h>
@@ -21,6 +23,7 @@
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/broker_dialing_actor.hpp"
 #include "runtime/net/dial.hpp"
+#include "runtime/net/link_reuse.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/peer_links_actor.hpp"
 #include "runtime/net/refusal_log.hpp"
@@ -41,10 +44,25 @@ struct apache_proxy {
   caf::actor handle;
 };
 
+/// Asks whether `address` still resolves to `ip`. Response: `peer_resolved`.
+struct resolve_peer {
+  std::string address;
+  std::string ip;
+};
+struct peer_resolved {
+  bool is_unchanged = false;
+};
+
+/// See `enable_link_reuse`.
+struct reuse_links {};
+
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::apache_server_dialed)
 CAFMQ_LOCAL_MESSAGE(cafmq::apache_proxy)
+CAFMQ_LOCAL_MESSAGE(cafmq::resolve_peer)
+CAFMQ_LOCAL_MESSAGE(cafmq::peer_resolved)
+CAFMQ_LOCAL_MESSAGE(cafmq::reuse_links)
 
 namespace cafmq {
 
@@ -91,6 +109,7 @@ struct dial_job {
   dial_terms_ptr terms;
   caf::strong_actor_ptr connector; ///< a `proxy_owner`
   bool was_apache = false;         ///< when this address was dialed last
+  std::shared_ptr<std::string> ip; ///< that was reached; the dialer sets it before it responds
 };
 
 struct dialer_state {
@@ -155,6 +174,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
   auto link = open_link(middleman.backend(), *target, *terms, refusal);
   if (!link) return finish(link.error()), promise;
   const auto fd = basp_scribe::socket_of((*link)->hdl());
+  *self->state.job.ip = peer_ip_of(fd);
   auto basp = middleman.template named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   self->request(basp, terms->limit, caf::connect_atom_v, std::move(*link), target->port)
     .then(
@@ -200,6 +220,22 @@ connector_handle::behavior_type dialer_actor(dialer_pointer self, const dial_job
   };
 }
 
+struct peer_resolver_state {
+  static inline const char* name = "peer_resolver";
+};
+using peer_resolver_handle = typed_handle<peer_resolved(resolve_peer)>;
+
+/// Responds once, and exits.
+peer_resolver_handle::behavior_type
+peer_resolver_actor(peer_resolver_handle::stateful_pointer<peer_resolver_state> self) {
+  make_safe(self);
+  return {[=](const resolve_peer& peer) {
+    self->quit();
+    const auto target = parse_address(peer.address);
+    return peer_resolved{target && resolves_to(*target, peer.ip)};
+  }};
+}
+
 struct connector_state {
   static inline const char* name = "connector";
 
@@ -215,18 +251,28 @@ struct connector_state {
   template <class Link>
   using dials = std::map<std::string, std::vector<caf::typed_response_promise<Link>>>;
   std::tuple<dials<name_server_link>, dials<broker_link>, dials<controller_link>> open_dials;
-  broker_dialing brokers; ///< of a client
-  /// Of a node. A client dials again to let a load balancer choose another server.
+  broker_dialing brokers;    ///< of a client
+  bool reuses_links = false; ///< those in `peers`
   std::tuple<peer_links<name_server_link>, peer_links<broker_link>, peer_links<controller_link>>
     peers;
 };
 
-using node_connector_inbox = connector_handle::extend_with<proxy_owner>;
+using node_connector_inbox =
+  extended_handle<connector_handle, apache_proxy(apache_server_dialed), void(reuse_links)>;
 using node_connector_pointer = node_connector_inbox::stateful_pointer<connector_state>;
+
+void check_resolution(node_connector_pointer self, const std::string& address,
+                      const std::string& ip, const std::function<void(bool)>& then) {
+  make_request(self, self->spawn<caf::detached>(peer_resolver_actor), caf::infinite,
+               resolve_peer{address, ip})
+    .then([=](const peer_resolved& found) { then(found.is_unchanged); },
+          [=](const caf::error&) { then(false); });
+}
 
 template <class Link, class Connect>
 caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& terms,
                              const Connect& to) {
+  using on_link = typename peer_links<Link>::on_link;
   auto& servers = self->state.apache_servers;
   const auto known = servers.find(to.address);
   if (known != servers.end() && known->second.handle
@@ -248,23 +294,32 @@ caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& 
       outcome ? one.deliver(Link{*outcome}) : one.deliver(caf::error{outcome.error()});
   };
   const auto dial_at = [=](const std::string& address,
-                           const std::function<void(const caf::expected<Link>&)>& then) {
-    const dial_job job{terms, self->ctrl(), was_apache};
+                           const typename peer_links<Link>::on_dialed& then) {
+    const auto ip = std::make_shared<std::string>();
+    const dial_job job{terms, self->ctrl(), was_apache, ip};
     make_request(self, self->spawn<caf::detached>(dialer_actor, job), caf::infinite,
                  Connect{address})
-      .then([=](const Link& link) { then(link); }, [=](const caf::error& why) { then(why); });
+      .then([=](const Link& link) { then(link, *ip); },
+            [=](const caf::error& why) { then(why, {}); });
   };
-  if (terms->is_for_node)
-    std::get<peer_links<Link>>(self->state.peers).connect(self, to.address, dial_at, respond);
+  const auto new_link = [=](const std::string& address, const on_link& then) {
+    dial_at(address, [=](const caf::expected<Link>& link, const std::string&) { then(link); });
+  };
+  const auto find_link = [&](const on_link& then) {
+    if (!self->state.reuses_links) return new_link(to.address, then);
+    std::get<peer_links<Link>>(self->state.peers)
+      .connect(self, to.address, dial_at, std::bind_front(check_resolution, self, to.address),
+               then);
+  };
+  if (terms->is_for_node || std::is_same_v<Link, controller_link>)
+    find_link(respond);
   else if constexpr (std::is_same_v<Link, broker_link>)
-    self->state.brokers.connect(self, to.address, dial_at, respond);
+    self->state.brokers.connect(self, to.address, new_link, respond);
   else if constexpr (std::is_same_v<Link, name_server_link>)
-    dial_at(to.address, [=](const caf::expected<Link>& link) {
+    find_link([=](const caf::expected<Link>& link) {
       if (link) self->state.brokers.add_name_server(self, to.address, *link);
       respond(link);
     });
-  else
-    dial_at(to.address, respond);
   return promise;
 }
 
@@ -283,6 +338,7 @@ apache_proxy add_proxy(node_connector_pointer self, const apache_server_dialed& 
 node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
                                                     const dial_terms_ptr& terms) {
   make_safe(self);
+  self->state.reuses_links = terms->is_for_node;
   self->set_down_handler([=](const caf::down_msg& down) {
     for (auto& [address, proxy] : self->state.apache_servers)
       if (proxy.handle == down.source) proxy.handle = nullptr;
@@ -300,6 +356,7 @@ node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
     [=](const connect_broker& to) { return connect_to<broker_link>(self, terms, to); },
     [=](const connect_controller& to) { return connect_to<controller_link>(self, terms, to); },
     [=](const apache_server_dialed& dialed) { return add_proxy(self, dialed); },
+    [=](reuse_links) { self->state.reuses_links = true; },
   };
 }
 
@@ -345,6 +402,10 @@ caf::expected<connector_handle> spawn_native_connector(caf::actor_system& system
 connector_handle spawn_node_connector(caf::actor_system& system, std::chrono::milliseconds limit,
                                       std::shared_ptr<const tls_dialing> tls) {
   return start_connector(system, limit, std::move(tls), true);
+}
+
+void enable_link_reuse(const connector_handle& connector) {
+  caf::anon_send(caf::actor_cast<node_connector_inbox>(connector), reuse_links{});
 }
 
 } // namespace cafmq

@@ -1,6 +1,7 @@
 #include "runtime/net/dial.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
@@ -129,6 +130,21 @@ caf::expected<int> dial(const host_port& address, std::chrono::milliseconds limi
     failure = -result;
   }
   return unreachable(address, std::strerror(failure));
+}
+
+std::string peer_ip_of(int socket) {
+  sockaddr_storage storage{};
+  auto* peer = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t length = sizeof storage;
+  std::array<char, NI_MAXHOST> text{};
+  if (::getpeername(socket, peer, &length) != 0
+      || ::getnameinfo(peer, length, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0)
+    return {};
+  return text.data();
+}
+
+bool resolves_to(const host_port& address, const std::string& ip) {
+  return std::ranges::count(addresses_to_dial(address).addresses, ip) > 0;
 }
 
 } // namespace cafmq

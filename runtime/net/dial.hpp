@@ -23,4 +23,10 @@ caf::expected<host_port> parse_address(std::string_view address);
 /// and the system's reason.
 caf::expected<int> dial(const host_port& address, std::chrono::milliseconds limit);
 
+/// The IP address of a connected socket's peer; empty if the connection has ended.
+std::string peer_ip_of(int socket);
+
+/// Whether `ip` is among those that `dial` would try for `address`. Blocks for name resolution.
+bool resolves_to(const host_port& address, const std::string& ip);
+
 } // namespace cafmq

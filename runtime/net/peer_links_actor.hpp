@@ -19,7 +19,7 @@
 
 namespace cafmq {
 
-/// The links of a node to the servers of one role, as part of its connector's state.
+/// The links to the servers of one role, as part of a connector's state.
 ///
 /// CAF keeps one connection per process, and closes a second one after its handshakes. So a known
 /// link is used again if its process responds on it. An open connection alone proves nothing: it
@@ -28,18 +28,29 @@ template <class Link>
 class peer_links {
 public:
   using on_link = std::function<void(const caf::expected<Link>&)>;
-  using dialer = std::function<void(const std::string&, const on_link&)>;
+  using on_dialed = std::function<void(const caf::expected<Link>&, const std::string& ip)>;
+  using dialer = std::function<void(const std::string&, const on_dialed&)>;
+  /// Finds out whether the address still resolves to `ip`.
+  using resolver = std::function<void(const std::string& ip, const std::function<void(bool)>&)>;
 
   /// Pre: the last call for `address` has ended.
   template <class Self>
-  void connect(Self self, const std::string& address, const dialer& dial, const on_link& then) {
+  void connect(Self self, const std::string& address, const dialer& dial, const resolver& resolve,
+               const on_link& then) {
     const auto now = self->clock().now();
     if (peers_.size() > peers_max)
       std::erase_if(peers_, [](const auto& one) { return !one.second.redial; });
     auto& known = peers_[address];
     const auto redial = [=, this] { dial_now(self, address, dial, then); };
-    if (known.link && now < known.dialed + address_lifetime(address))
-      return probe(self, address, redial, then);
+    const auto check = known.link ? known.lifetime.due_check(address, now) : address_check::dial;
+    if (check == address_check::none) return probe(self, address, redial, then);
+    if (check == address_check::lookup)
+      return resolve(known.ip, [=, this](bool is_unchanged) {
+        auto& later = peers_[address];
+        if (!is_unchanged || !later.link) return redial();
+        later.lifetime.resolved = now;
+        probe(self, address, redial, then);
+      });
     const auto pause = known.backoff.pause_left(now);
     pause.count() > 0 ? call_after(self, pause, redial) : redial();
   }
@@ -62,7 +73,8 @@ private:
 
   struct peer {
     std::optional<Link> link;
-    dial_backoff::time_point dialed;
+    std::string ip; ///< that the dial reached
+    address_lifetime lifetime;
     dial_backoff backoff;
     std::uint64_t probe_number = 0;
     std::function<void()> redial; ///< set while a probe is open
@@ -101,11 +113,13 @@ private:
   void dial_now(caf::scheduled_actor* self, const std::string& address, const dialer& dial,
                 const on_link& then) {
     peers_[address].link.reset();
-    dial(address, [=, this, started = self->clock().now()](const caf::expected<Link>& link) {
+    const auto started = self->clock().now();
+    dial(address, [=, this](const caf::expected<Link>& link, const std::string& ip) {
       auto& known = peers_[address];
       if (link) {
         known.link = *link;
-        known.dialed = self->clock().now();
+        known.ip = ip;
+        known.lifetime.dialed = known.lifetime.resolved = self->clock().now();
         known.backoff = {};
       } else {
         known.backoff.record_failure(started, self->clock().now(), random_());
