@@ -145,8 +145,7 @@ std::int32_t number_of(ondemand::value value) {
 
 /// Flattened, because simdjson's assertions keep the compiler from inlining its small functions.
 [[gnu::flatten]] caf::error parse_json(ondemand::parser& parser, std::string& padded,
-                                       std::string_view header, bool wants_fields,
-                                       command& result) {
+                                       std::string_view header, command& result) {
   padded.reserve(header.size() + simdjson::SIMDJSON_PADDING);
   padded.assign(header);
   ondemand::document document;
@@ -172,7 +171,7 @@ std::int32_t number_of(ondemand::value value) {
       result.version = number_of(value);
     } else if (name == "remark") {
       result.remark = text_of(value);
-    } else if (wants_fields && name == "extFields") {
+    } else if (name == "extFields") {
       result.fields.reserve(usual_fields);
       ondemand::object fields;
       if (value.get_object().get(fields)) continue; // null: there are none
@@ -207,7 +206,7 @@ caf::expected<command> read_first(std::span<const char> frames, const auto& read
 } // namespace
 
 caf::error command_reader::read_json(std::string_view header, command& result) {
-  return parse_json(json_->parser, json_->padded, header, true, result);
+  return parse_json(json_->parser, json_->padded, header, result);
 }
 
 caf::expected<command> command_reader::read(std::span<const char> frames) {
@@ -216,9 +215,7 @@ caf::expected<command> command_reader::read(std::span<const char> frames) {
 
 caf::expected<command> peek_command(std::span<const char> frames) {
   return read_first(frames, [](auto header, command& to) {
-    thread_local ondemand::parser parser;
-    thread_local std::string padded;
-    return parse_json(parser, padded, header, false, to);
+    return peek_json_header(header, to) ? caf::error{} : caf::error{errc::invalid_parameter};
   });
 }
 

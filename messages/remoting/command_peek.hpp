@@ -4,8 +4,12 @@
 
 namespace cafmq::remoting {
 
-/// Like `command_reader::read`, but it skips the fields of a JSON header, which take most of the
-/// time. The views are valid until this thread's next call.
+/// Like `command_reader::read`, but a JSON header goes through `peek_json_header`. After an error,
+/// the frame may still be valid.
 caf::expected<command> peek_command(std::span<const char> frames);
+
+/// Reads only the code, the flag and the opaque, and does not look into `extFields`. False: the
+/// header is not in the compact form that the official clients write.
+bool peek_json_header(std::string_view header, command& to);
 
 } // namespace cafmq::remoting

@@ -38,6 +38,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       command_fields fields{read->fields.begin(), read->fields.end()};
       std::vector<char> again;
       append_answer(again, {read->format, opaque}, {{}, {}, fields}, read->body);
+      const auto skimmed = peek_command(again);
+      if (!skimmed || skimmed->opaque != opaque || !skimmed->is_answer()) std::abort();
       const auto back = reader.read(again);
       if (!back || back->opaque != opaque || back->fields.size() > fields.size()) std::abort();
     }
