@@ -444,9 +444,6 @@ caf::behavior client_connection(connection_pointer self, io::scribe_ptr scribe,
                                       has_unread_bytes(*self->state.scribe), self->clock().now());
       auto& start = self->state.start;
       start ? take_start(self, *start, notification.buf) : take_or_defer(self, notification.buf);
-      // CAF reads into this buffer again, and never shrinks it.
-      if (notification.buf.capacity() > 2 * self->state.read_bytes)
-        notification.buf = std::vector<char>{};
     },
     [=](handshake_due) { begin_handshake(self); },
     [=](read_pause_over) {

@@ -19,6 +19,7 @@
 #include "runtime/net/offloaded_scribe.hpp"
 #include "runtime/net/retransmission_limit.hpp"
 #include "runtime/net/tls_socket.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -27,6 +28,8 @@ namespace {
 
 namespace network = caf::io::network;
 using network::rw_state;
+
+constexpr std::size_t large_turn_bytes = std::size_t{16} * 1024;
 
 struct discarding_policy : caf::policy::tcp {
   static rw_state write_some(std::size_t& result, network::native_socket, const void*,
@@ -71,6 +74,11 @@ public:
       removed_from_loop(network::operation::read);
   }
 
+  void set_read_policy(caf::io::receive_policy::config config) {
+    read_bytes_ = config.second;
+    configure_read(config);
+  }
+
   link_transport& policy() { return policy_; }
 
   std::size_t bytes_being_written() const { return state_.writing ? flushed_bytes_ : 0; }
@@ -99,8 +107,22 @@ private:
   void read_turn() {
     if (budget_ != nullptr && !budget_->may_read(last_round_)) return;
     policy_.begin_turn();
+    if (when_ != writing::at_once) return handle_event_impl(network::operation::read, policy_);
+    read_into_shared_buffer();
+    if (budget_ != nullptr) return budget_->charge(policy_.turn_bytes());
+    // The session takes a large read while that is in the CPU cache.
+    if (auto* loop = event_loop::current(); loop && policy_.turn_bytes() >= large_turn_bytes)
+      loop->run_ready_actors();
+  }
+
+  /// A client's handler takes all that was read, so the clients of a thread need only one buffer,
+  /// which stays in the CPU cache.
+  void read_into_shared_buffer() {
+    thread_local std::vector<char> shared;
+    shared.resize(read_bytes_);
+    rd_buf() = std::exchange(shared, {});
     handle_event_impl(network::operation::read, policy_);
-    if (budget_ != nullptr) budget_->charge(policy_.turn_bytes());
+    shared = std::exchange(rd_buf(), {});
   }
 
   /// A node may have thousands of idle clients, and each has had a large response at some time.
@@ -141,6 +163,7 @@ private:
   client_read_budget* budget_; // null: it reads in every turn
   std::uint64_t last_round_ = 0;
   network::stream_manager* owner_ = nullptr;
+  std::size_t read_bytes_ = 0;
   std::size_t flushed_bytes_ = 0;
   writing when_;
   std::size_t flushes_ = 0;  // since the last write
@@ -162,7 +185,7 @@ public:
   std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
-    stream_.configure_read(config);
+    stream_.set_read_policy(config);
     if (std::exchange(is_launched_, true)) return;
     start_silence_timeout();
     stream_.start(this);
@@ -228,7 +251,6 @@ std::size_t bytes_being_written(caf::io::scribe& link) {
 
 bool has_unread_bytes(caf::io::scribe& link) {
   // A large read may have emptied a full receive buffer, which a blocked sender then refills.
-  constexpr std::size_t large_turn_bytes = std::size_t{16} * 1024;
   const auto& transport = static_cast<link_scribe&>(link).policy();
   int bytes = 0;
   return (!transport.is_drained() || transport.turn_bytes() >= large_turn_bytes)

@@ -13,7 +13,7 @@ class tls_socket;
 
 enum class writing : std::uint8_t {
   in_pauses, ///< where much is written, it gathers
-  at_once,   ///< the caller has gathered it
+  at_once,   ///< the caller has gathered it, and reads only with `at_most`
 };
 
 /// A connection that owns `socket`. It does what CAF's own does with a third of

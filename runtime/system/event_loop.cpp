@@ -141,6 +141,15 @@ bool event_loop::run_round() {
   return true;
 }
 
+void event_loop::run_ready_actors() {
+  std::unique_lock lock{mutex_};
+  for (auto count = ready_.size(); count > 0 && !ready_.front().uses_disk; --count) {
+    lock.unlock();
+    run_next();
+    lock.lock();
+  }
+}
+
 /// False: this thread has lost the loop.
 bool event_loop::run_deferred() {
   if (deferred_.empty()) return true;

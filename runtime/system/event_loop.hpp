@@ -65,6 +65,10 @@ public:
   /// that has the loop may call it, so no disk job.
   void defer(std::function<void()> action) { deferred_.push_back(std::move(action)); }
 
+  /// For a socket's handler, outside any actor: runs the actors that are ready now, up to the first
+  /// that may wait for the disk.
+  void run_ready_actors();
+
   /// For actors that use the store. They may run beside the loop's other actors, so they share
   /// nothing with them but messages and thread-safe objects.
   caf::execution_unit& disk_home() { return disk_home_; }
