@@ -66,35 +66,45 @@ bool opens_stream(const nghttp2_frame& frame) {
 struct http2_transport::callbacks {
   static http2_transport& of(void* self) { return *static_cast<http2_transport*>(self); }
 
-  static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
+  /// While calls are refused, a call gets its state only after its path has passed.
+  static stream& begin_call(void* self, stream_id id) {
     auto& streams = of(self).streams_;
-    if (opens_stream(*frame)) streams.try_emplace(streams.end(), frame->hd.stream_id);
+    if (!streams.empty() && streams.rbegin()->first == id) return streams.rbegin()->second;
+    return streams.try_emplace(streams.end(), id)->second;
+  }
+
+  static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
+    if (opens_stream(*frame) && of(self).refused_path_.empty())
+      begin_call(self, frame->hd.stream_id);
     return 0;
   }
 
   static int take_header(nghttp2_session* session, const nghttp2_frame* frame,
                          const std::uint8_t* name, std::size_t name_size, const std::uint8_t* value,
                          std::size_t value_size, std::uint8_t, void* self) {
-    auto* call = of(self).find_open(frame->hd.stream_id);
-    if (call == nullptr || !opens_stream(*frame)) return 0;
-    if (const auto refused = of(self).refused_path_; !refused.empty()
-                                                     && text_of(value, value_size) == refused
-                                                     && text_of(name, name_size) == ":path") {
-      call->is_finished = true;
-      nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
-                                NGHTTP2_ENHANCE_YOUR_CALM);
-      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // nghttp2 discards the rest of the call
+    if (!opens_stream(*frame)) return 0;
+    const auto id = frame->hd.stream_id;
+    const auto key = text_of(name, name_size), text = text_of(value, value_size);
+    if (const auto refused = of(self).refused_path_; !refused.empty() && key.starts_with(':')) {
+      if (key != ":path") return 0; // the other pseudo-headers are not kept
+      if (text == refused) {
+        if (auto* begun = of(self).find_open(id)) begun->is_finished = true;
+        nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_ENHANCE_YOUR_CALM);
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // nghttp2 discards the rest of the call
+      }
     }
-    call->header_bytes += name_size + value_size + header_overhead_bytes;
-    if (call->header_bytes <= header_bytes_max)
-      call->headers->set(text_of(name, name_size), text_of(value, value_size));
-    of(self).count_received(*call);
+    auto& call = begin_call(self, id);
+    if (call.is_finished) return 0;
+    call.header_bytes += name_size + value_size + header_overhead_bytes;
+    if (call.header_bytes <= header_bytes_max) call.headers->set(key, text);
+    of(self).count_received(call);
     return 0;
   }
 
   static int take_frame(nghttp2_session*, const nghttp2_frame* frame, void* self) {
     auto& transport = of(self);
     const auto id = frame->hd.stream_id;
+    if (opens_stream(*frame)) begin_call(self, id);
     const auto* call = transport.find_open(id);
     if (call != nullptr && opens_stream(*frame)) transport.check_headers(id, *call);
     if (call == nullptr || call->is_finished || !ends_stream(*frame)) return 0;
@@ -207,6 +217,7 @@ std::vector<call_event> http2_transport::receive(std::string_view bytes, time_po
 http2_transport::stream* http2_transport::find_open(stream_id id) {
   if (streams_.empty()) return nullptr;
   const auto newest = std::prev(streams_.end());
+  if (id > newest->first) return nullptr;
   const auto found = newest->first == id ? newest : streams_.find(id);
   return found == streams_.end() || found->second.is_finished ? nullptr : &found->second;
 }
