@@ -335,10 +335,11 @@ void expire_promotions(controller_pointer self) {
   const auto now = self->clock().now();
   std::erase_if(self->state.promotions, [&](auto& one) {
     if (now < one.deadline) return false;
-    one.promise.deliver(make_error(
-      errc::request_timeout, "the master of " + one.wish.broker.value
-                               + " did not complete the switchover in time: replica "
-                               + std::to_string(one.wish.member) + " has not caught up with it"));
+    one.promise.deliver(
+      make_error(errc::request_timeout, "the master of " + one.wish.broker.value
+                                          + " did not complete the switchover in time: replica "
+                                          + std::to_string(one.wish.member)
+                                          + " may not have caught up with it"));
     return true;
   });
 }

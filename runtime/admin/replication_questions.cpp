@@ -121,6 +121,18 @@ broker_handle link_to(const cluster_questions& cluster, const broker_info& broke
   return link->handle;
 }
 
+/// Nothing cancels a switchover when the wait for it ends: by a timeout, by a new controller
+/// leader, or with the connection.
+[[noreturn]] void refuse_master_change(const caf::error& why) {
+  const auto code = code_of(why);
+  if (code != errc::request_timeout && code != errc::is_slave && code != errc::client_closed
+      && code != errc::system_error)
+    refuse(why);
+  refuse(code, sentence(why)
+                 + ". The result is unknown: the change of master may still complete. "
+                   "Check it with cafmq cluster show");
+}
+
 /// Asks for the change, and looks at the former master until the controllers have answered.
 template <class Handle, class Request>
 reign change_master(const cluster_questions& cluster, const Handle& controller,
@@ -134,7 +146,7 @@ reign change_master(const cluster_questions& cluster, const Handle& controller,
   }
   question.receive([&](reign& now) { answer = std::move(now); },
                    [&](caf::error& why) { answer = std::move(why); });
-  if (!answer) refuse(answer.error());
+  if (!answer) refuse_master_change(answer.error());
   return std::move(*answer);
 }
 

@@ -43,8 +43,8 @@ std::optional<symptom> examine_master_spread(const cluster_report& cluster) {
       machine;
   return symptom{
     symptom::weight::note, "the masters are spread unevenly over the machines: " + counts,
-    "With controller.balanceMasters, those that no operator has promoted move once the "
-    "cluster is stable. To move and pin one now: cafmq cluster promote "
+    "With controller.balanceMasters, they move once the cluster is stable, but a master that an "
+    "operator has promoted is pinned and stays. To move and pin one now: cafmq cluster promote "
       + move->broker.value + " " + std::to_string(move->successor)};
 }
 

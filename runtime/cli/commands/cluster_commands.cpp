@@ -1,9 +1,11 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/deployment/cluster_init_command.hpp"
 #include "runtime/cli/deployment/rollout_command.hpp"
+#include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/json_line.hpp"
 
 namespace cafmq::program {
@@ -35,6 +37,15 @@ exit_code forget_broker(const broker_options& options) {
   return exit_code::ok;
 }
 
+/// The controllers do not report whether they balance, but they never do with one broker name.
+void explain_pin(admin& cluster, const broker_name& promoted) {
+  const auto brokers = cluster.brokers();
+  const auto is_other = [&](const broker_info& one) { return one.name != promoted; };
+  if (brokers && std::ranges::any_of(*brokers, is_other))
+    say(
+      "if controller.balanceMasters is on, this master is now pinned: balancing does not move it");
+}
+
 exit_code promote(const broker_options& options) {
   auto cluster = open_admin(options);
   const auto done = value_or_fail(
@@ -60,6 +71,7 @@ exit_code promote(const broker_options& options) {
   if (options.force)
     print("It may lack acknowledged messages. Other replicas set those aside when they follow it; "
           "cafmq doctor then names their stores.\n");
+  explain_pin(cluster, done.now.broker);
   return exit_code::ok;
 }
 
