@@ -3,7 +3,6 @@
 
 #include "actors/broker/shared/load.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/admin/cluster_info.hpp"
 #include "messages/admin/topic_overview.hpp"
 #include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"
@@ -23,7 +22,7 @@ caf::behavior ticking(caf::event_based_actor* self, caf::timespan every) {
       ++*ticks;
       self->delayed_send(self, every, describe_topics{});
     },
-    [=](const get_cluster_info&) { return topic_overview{std::vector<topic_summary>(*ticks)}; },
+    [=](const get_topic_route&) { return topic_overview{std::vector<topic_summary>(*ticks)}; },
   };
 }
 
@@ -32,7 +31,7 @@ TEST_CASE("deterministic_system: every tick of a timer happens at its time") {
   auto actor = system.spawn(ticking, caf::timespan{10s});
   const auto before = system.wall_now();
   system.advance(125s);
-  auto ticks = system.ask<topic_overview>(actor, get_cluster_info{});
+  auto ticks = system.ask<topic_overview>(actor, get_topic_route{});
   REQUIRE(ticks);
   CHECK(ticks->topics.size() == 12);
   CHECK(system.wall_now() == before + 125'000);
@@ -42,7 +41,7 @@ TEST_CASE("deterministic_system: a request to a dead actor fails at once") {
   test::deterministic_system system;
   auto actor = system.spawn(ticking, caf::timespan{10s});
   system.kill(actor);
-  CHECK(code_of(system.ask<topic_overview>(actor, get_cluster_info{}).error())
+  CHECK(code_of(system.ask<topic_overview>(actor, get_topic_route{}).error())
         == errc::client_closed);
 }
 

@@ -4,7 +4,7 @@
 #include <set>
 #include <vector>
 
-#include "actors/rules/published_group.hpp"
+#include "actors/rules/published_queue.hpp"
 #include "messages/replication.hpp"
 
 namespace cafmq {

@@ -3,8 +3,8 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <vector>
 
+#include "actors/broker/protocol/selection_messages.hpp"
 #include "actors/rules/lag_tracker.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/lag_snapshot.hpp"
@@ -31,14 +31,6 @@ struct found_group_actor {
 };
 using lag_host_handle = typed_handle<found_group_actor(find_group_actor)>;
 
-/// To the cold reader. Response: `scanned_selections`, in the same order.
-struct scan_selections {
-  std::vector<selection_scan> scans;
-};
-struct scanned_selections {
-  std::vector<selected_offsets> selected;
-};
-
 /// The broker to the monitor. An empty value means that the group or topic is gone.
 struct lag_facts_changed {
   std::map<group_name, std::optional<lag_group_facts>> consumers{};
@@ -56,6 +48,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::publish_group)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_publication)
 CAFMQ_LOCAL_MESSAGE(cafmq::find_group_actor)
 CAFMQ_LOCAL_MESSAGE(cafmq::found_group_actor)
-CAFMQ_LOCAL_MESSAGE(cafmq::scan_selections)
-CAFMQ_LOCAL_MESSAGE(cafmq::scanned_selections)
 CAFMQ_LOCAL_MESSAGE(cafmq::lag_facts_changed)

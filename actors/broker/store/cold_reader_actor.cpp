@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "actors/broker/protocol/damage_restoring.hpp"
-#include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
+#include "actors/broker/protocol/selection_messages.hpp"
 #include "actors/broker/store/integrity/scan_messages.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/posted_task_actor.hpp"
