@@ -22,6 +22,14 @@ set(whole_trees actors/broker/store actors/controller runtime/cli test/messages 
 list(JOIN whole_trees "|" whole_trees)
 # and the logic of these folders joins that of their subsystem.
 set(small_folders "actors/client|actors/gateway|actors/broker/(deferred|message_queue|producer_group|replication)")
+# These files are too few for a unit. They join a folder that reads the same headers: "start of the path=folder". The first match counts.
+set(joined_folders
+    "runtime/metrics/metrics_text=runtime/console"
+    "runtime/metrics/=runtime/node"
+    "runtime/testing/scenario/cluster/=runtime/testing/scenario/real"
+    "test/actors/broker/(lag|lanes|producer_group)/=test/actors/broker/consumer_group"
+    "test/runtime/metrics/metrics_text=test/runtime/console"
+    "test/runtime/(client|metrics|node)/=test/runtime/admin")
 
 # By default GCC spends an eighth of its time on collecting garbage. With this a job still takes less than 2 GB.
 target_compile_options(cafmq_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
@@ -37,6 +45,13 @@ function(cafmq_compile_together target)
     file(RELATIVE_PATH path "${PROJECT_SOURCE_DIR}" "${source}")
     get_filename_component(folder "${path}" DIRECTORY)
     string(REGEX REPLACE "/broker/(context|protocol|shared)$" "/broker" folder "${folder}") # too small for units of their own
+    foreach(rule IN LISTS joined_folders)
+      string(REGEX MATCH "^[^=]+" start "${rule}")
+      if(path MATCHES "^${start}")
+        string(REGEX MATCH "[^=]+$" folder "${rule}")
+        break()
+      endif()
+    endforeach()
     if(folder MATCHES "/gateway/grpc$")
       # It stays apart, so that no other unit reads the headers of protobuf.
     elseif(path MATCHES "^${server_files}")
