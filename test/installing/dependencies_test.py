@@ -5,9 +5,8 @@ from harness.commands import ROOT, run
 
 def configure(folder, files, *options, code):
     """The `files` of a prefix hide those of the system."""
-    (folder / "lib/pkgconfig").mkdir(parents=True)
-    (folder / "include/caf").mkdir(parents=True)
     for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text + "\n")
     return run("cmake", "-S", ROOT, "-B", folder / "build", "-GNinja", f"-DCMAKE_PREFIX_PATH={folder}", *options, code=code).stderr
 
@@ -19,10 +18,12 @@ def library(name, module, version):
 def test_one_error_lists_all_problems(tmp_path):
     files = library("raft", "raft", "0.11.3") | library("protobuf-lite", "protobuf-lite", "3.12.4")
     files["include/caf/config.hpp"] = "#define CAF_VERSION 1805"
+    files |= library("nghttp2", "libnghttp2", "1.52.0") | {"include/nghttp2/nghttp2.h": "// without a limit on stream resets"}
     said = configure(tmp_path, files, "-DCMAKE_DISABLE_FIND_PACKAGE_simdjson=ON", "-DCAFMQ_CHART_JS=/nonexistent", code=1)
     assert said.count("CMake Error") == 1
     for problem in ("CAF 0.18.5 is not supported", "libraft 0.11.3 is not supported", "does not match protobuf-lite 3.12",
-                    "simdjson is missing. Install 3.0 or newer (Debian: libsimdjson-dev)", "Chart.js is missing"):
+                    "simdjson is missing. Install 3.0 or newer (Debian: libsimdjson-dev)", "Chart.js is missing",
+                    "nghttp2 1.52.0 is not supported. Install 1.57 or newer"):
         assert problem in said
 
 
