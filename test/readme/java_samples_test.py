@@ -12,7 +12,7 @@ from harness.waiting import wait_for
 from readme_test import blocks
 
 PAGE = "docs/java.md"
-SHOP, *FRAGMENTS, WAREHOUSE, STORE = blocks(PAGE, "java")
+SHOP, *FRAGMENTS, WAREHOUSE, PRIORITY, LITE, STORE = blocks(PAGE, "java")
 
 
 @pytest.fixture
@@ -59,7 +59,9 @@ def test_remoting(secured):
 
 
 def test_grpc(secured):
-    run_sample(secured, "Warehouse", WAREHOUSE, sdks.grpc_jars(), ["packing: picked", "reports: picked"])
+    source = WAREHOUSE.replace("// The next two samples go here.", PRIORITY + LITE)
+    run_sample(secured, "Warehouse", source, sdks.grpc_jars(),
+               ["packing: picked", "reports: picked", "workshop: a leak", "frontends: hello"])
 
 
 def test_spring_boot(secured):
