@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
+#include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/store_scan.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/delay.hpp"
 
 // The background scan, and what the commit log reports about repairs.
 
@@ -20,6 +22,15 @@ constexpr std::int64_t scan_steps_per_second = 8;
 constexpr std::chrono::seconds scan_save_interval{5};
 
 using scan_handle = typed_handle<store_scanned(scan_store)>;
+
+/// A new master delivers no timer until it has loaded all, which takes about 1.5 µs per record. The
+/// scan would compete for the CPU and the disk, and unmap the pages that the master reads.
+std::chrono::milliseconds timer_load_allowance(const store_view& view) {
+  constexpr std::int64_t records_per_ms = 200;
+  constexpr std::chrono::milliseconds allowance_max{10'000};
+  const auto records = view.max({{std::string{timer_topic}}, {0}}).value;
+  return std::min(std::chrono::milliseconds{records / records_per_ms}, allowance_max);
+}
 
 } // namespace
 
@@ -37,6 +48,10 @@ void commit_log_state::start_scan_if_due() {
 void commit_log_state::scan_next() {
   const auto rate = config.scan_bytes_per_second;
   if (rate == 0 || ending) return scan.reset();
+  // A slave pauses too, because its machine may run a master that the same failure has promoted.
+  if (const auto epoch = store().view()->log_epoch(); std::exchange(scan_epoch, epoch) != epoch)
+    if (const auto allowance = timer_load_allowance(*store().view()); allowance.count() > 0)
+      return self->delayed_send(self, allowance, continue_scan{});
   const auto budget =
     std::clamp(rate / scan_steps_per_second, std::int64_t{1}, scan_step_bytes_max);
   make_request(self, caf::actor_cast<scan_handle>(parts.cold_reader), caf::infinite,

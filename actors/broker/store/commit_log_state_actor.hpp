@@ -143,6 +143,7 @@ struct commit_log_state {
   std::shared_ptr<store_scan> scan; // null: none is in progress
   std::optional<caf::actor_clock::time_point> scan_began, last_repair;
   caf::actor_clock::time_point scan_save_due{};
+  std::int64_t scan_epoch = -1; // the last master epoch for which the scan has paused
   integrity_status integrity;
 
   message_store& store() { return *parts.store; }
