@@ -8,6 +8,17 @@
 
 namespace cafmq {
 
+namespace {
+
+wall_time_ms oldest_queue_end(const tier_catalog& catalog) {
+  wall_time_ms oldest = INT64_MAX;
+  for (const auto& one : catalog.queues)
+    if (one.first < one.end) oldest = std::min(oldest, one.last_time);
+  return oldest;
+}
+
+} // namespace
+
 std::vector<std::shared_ptr<stored_queue>>
 expiry_scope::begin_round(const store_contents& contents, const consumer_positions& consumers,
                           const clock_jumps& clock, wall_time_ms now) {
@@ -21,11 +32,19 @@ expiry_scope::begin_round(const store_contents& contents, const consumer_positio
       aging.insert(section.queue.topic);
   const auto retention = consumers.retention({}, contents.config);
   const auto catalog = contents.sealed.tier.catalog();
-  for (const auto& one : catalog->queues)
-    if (one.first < one.end && clock.has_expired(one.last_time, now, retention.count()))
-      aging.insert(one.queue.topic);
-  last_ = inputs{contents.log.begin(), retention, contents.queues.additions(),
-                 std::move(aging),     catalog,   lacks_tier_location(contents)};
+  const auto idle_since =
+    former && former->catalog == catalog ? former->tier_idle_since : oldest_queue_end(*catalog);
+  if (idle_since <= now - retention.count()) // clock jumps and restores only delay an expiry
+    for (const auto& one : catalog->queues)
+      if (one.first < one.end && clock.has_expired(one.last_time, now, retention.count()))
+        aging.insert(one.queue.topic);
+  last_ = inputs{contents.log.begin(),
+                 retention,
+                 contents.queues.additions(),
+                 std::move(aging),
+                 catalog,
+                 idle_since,
+                 lacks_tier_location(contents)};
   if (!was_finished || last_ != former) return contents.queues.all();
   std::vector<std::shared_ptr<stored_queue>> result;
   for (const auto& topic : last_->aging)

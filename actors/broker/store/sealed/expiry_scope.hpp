@@ -29,6 +29,7 @@ private:
     std::uint64_t queue_additions;
     std::set<topic_name> aging; ///< their starts move with time
     std::shared_ptr<const tier_catalog> catalog;
+    wall_time_ms tier_idle_since; ///< the lowest `last_time` of the catalog's non-empty queues
     bool lacks_tier_location;
 
     bool operator==(const inputs&) const = default;

@@ -43,6 +43,20 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   now += 400 * day_ms;
   CHECK(visited() == 2);
   CHECK(visited() == 1);
+
+  // The oldest queue of the newest catalog counts, to the millisecond.
+  const auto retention = consumer_positions{}.retention({}, store->contents()->config).count();
+  uploaded.last_time = now;
+  store->contents()->sealed.tier.set_catalog(catalog);
+  CHECK(visited() == 2);
+  catalog.queues.push_back(
+    {.queue = {{"other"}, {0}}, .end = {1}, .last_time = now - retention + 1});
+  store->contents()->sealed.tier.set_catalog(catalog);
+  CHECK(visited() == 2);
+  CHECK(visited() == 0);
+  ++now;
+  CHECK(visited() == 2);
+  CHECK(visited() == 1);
 }
 
 } // namespace expiry_scope_test
