@@ -217,7 +217,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     while_serving(self, service::writing, take_check),
     while_serving(self, service::writing, take_producer_search),
     [=](const get_broker_status& query) { return status(self, query); },
-    [=](const get_traffic&) { return self->state.parts.counters->topics.all(); },
+    [=](const get_traffic& request) { return list_traffic(self, request); },
     [=](const get_settings&) { return settings_in_force(self->state); },
     [=](access_request& request) { return take_access(self, request); },
     [=](const watch_topics& wanted) { take_watch(self, wanted); },

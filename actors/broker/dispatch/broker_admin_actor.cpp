@@ -1,6 +1,7 @@
 #include "actors/broker/dispatch/broker_admin_actor.hpp"
 
 #include <algorithm>
+#include <caf/actor_system.hpp>
 #include <memory>
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
@@ -14,6 +15,7 @@
 #include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "config/version.hpp"
 #include "messages/compaction.hpp"
@@ -21,6 +23,20 @@
 namespace cafmq::front_door {
 
 namespace {
+
+using traffic_list_handle = typed_handle<broker_traffic(get_traffic)>;
+
+/// It must quit by itself, because CAF's registry keeps each actor that responds to another node.
+traffic_list_handle::behavior_type
+traffic_list_actor(traffic_list_handle::pointer self,
+                   const std::shared_ptr<broker_counters>& counters) {
+  make_safe(self);
+  return {[=](const get_traffic&) {
+    auto traffic = counters->topics.all();
+    self->quit();
+    return traffic;
+  }};
+}
 
 /// Records that one key query may ask for at most.
 constexpr std::int32_t key_query_count_limit = 1'024;
@@ -136,6 +152,11 @@ caf::result<access_answer> ask_for_access(pointer self, access_request& request)
     return make_error(errc::no_permission,
                       "authentication is off on this broker; turn it on with aclEnable=true");
   return self->delegate(keeper, std::move(request));
+}
+
+caf::result<broker_traffic> list_traffic(pointer self, const get_traffic& request) {
+  return self->delegate(self->system().spawn(traffic_list_actor, self->state.parts.counters),
+                        request);
 }
 
 recent_traffic traffic_of(pointer self, const get_recent_traffic& query) {

@@ -36,10 +36,10 @@ lane_report_actor(lane_report_handle::pointer self, const std::shared_ptr<lane_r
   make_safe(self);
   return {[=](const describe_lanes& request) -> caf::result<lane_report> {
     report->groups = lanes->rows(request.group, self->clock().now());
-    if (report->groups.empty()) return *report;
     auto promise = self->make_response_promise<lane_report>();
     const countdown open{report->groups.size(), [=](const caf::error& why) mutable {
                            why ? promise.deliver(why) : promise.deliver(*report);
+                           self->quit(); // CAF's registry keeps it if the caller is remote
                          }};
     for (auto& status : report->groups)
       complete_status(self, status, lag_monitor, open);

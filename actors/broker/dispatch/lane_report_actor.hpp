@@ -14,7 +14,7 @@ namespace cafmq {
 using lane_report_handle = typed_handle<lane_report(describe_lanes)>;
 
 /// Starts an actor that responds to one request with `draft`, plus a row for each group. So the
-/// rows cost the broker's main loop nothing. The actor ends with its last handle.
+/// rows cost the broker's main loop nothing. The actor then exits.
 lane_report_handle spawn_lane_report(caf::actor_system& system, lane_report draft,
                                      const lag_monitor_handle& lag_monitor,
                                      std::shared_ptr<const published_lanes> lanes);

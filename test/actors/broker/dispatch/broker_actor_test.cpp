@@ -1,9 +1,13 @@
+#include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/dispatch/lane_report_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/request_actor.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/group_list.hpp"
+#include "messages/admin/traffic.hpp"
 #include "support/broker_stage.hpp"
 
 using namespace std::chrono_literals;
@@ -205,6 +209,30 @@ TEST_CASE_FIXTURE(running,
           == errc::client_closed);
     restart_broker();
   }
+}
+
+TEST_CASE_FIXTURE(running, "broker: another actor lists the traffic, and then exits") {
+  caf::strong_actor_ptr responder; // as the registry holds it after a response to another node
+  const auto before = system.system().registry().running();
+  system.system().spawn([&](caf::event_based_actor* self) {
+    make_request(self, broker, caf::infinite, get_traffic{})
+      .then([&, self](const broker_traffic&) { responder = self->current_sender(); },
+            [](const caf::error& why) { FAIL_CHECK(sentence(why)); });
+  });
+  system.settle();
+  REQUIRE((responder != nullptr));
+  CHECK(responder->id() != broker.id());
+  CHECK(system.system().registry().running() == before);
+}
+
+TEST_CASE("broker: the actor of a lane report exits although its handle is kept") {
+  test::deterministic_system system;
+  const auto actor =
+    spawn_lane_report(system.system(), {}, {}, std::make_shared<published_lanes>());
+  const auto has_exited = std::make_shared<bool>(false);
+  actor->attach_functor([=](const caf::error&) { *has_exited = true; });
+  CHECK(system.ask<lane_report>(actor, describe_lanes{}));
+  CHECK(*has_exited);
 }
 
 } // namespace
