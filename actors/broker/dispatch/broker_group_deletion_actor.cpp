@@ -27,7 +27,7 @@ void drop(pointer self, const delete_group& request, deletion promise) {
         const bool was_known = groups.on_disk.erase(group) + groups.deleted.erase(group) > 0;
         if (keeps_offsets) groups.deleted.insert(group);
         note_group_changes(self, {{group, {}}});
-        groups.send_backs.erase(group);
+        groups.send_backs.forget(group);
         groups.entries[group].broadcasters.clear();
         if (groups.entries[group].producers)
           groups.entries[group].is_closed = false;

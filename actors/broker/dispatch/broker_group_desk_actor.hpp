@@ -9,9 +9,9 @@
 
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "actors/broker/dispatch/send_back_table.hpp"
 #include "actors/broker/dispatch/used_topics.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
-#include "actors/support/rate_meter.hpp"
 
 namespace cafmq::front_door {
 
@@ -63,7 +63,7 @@ struct group_desk {
   };
   std::map<group_name, unsaved_settings> unsaved;
 
-  std::map<group_name, std::map<topic_name, rate_meter>> send_backs;
+  send_back_table send_backs;
   caf::actor_clock::time_point locks_from{}; ///< as in `delay_locks`
 
   std::uint32_t priority_pops = 0;

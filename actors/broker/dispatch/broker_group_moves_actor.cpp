@@ -125,7 +125,7 @@ void learn_groups(pointer self, const group_changes& changes) {
   };
   for (const auto& group : changes.removed) {
     erase(group);
-    groups.send_backs.erase(group);
+    groups.send_backs.forget(group);
     self->state.parts.counters->topics.forget(group);
   }
   for (const auto& [group, settings] : changes.changed) {

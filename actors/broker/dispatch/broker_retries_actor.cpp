@@ -57,7 +57,7 @@ void note_send_backs(pointer self, const return_messages& returned) {
     const bool is_first = origin.empty() || !has_trusted_origin(record.topic);
     const topic_name topic{std::string{is_first ? record.topic : origin}};
     if (open_topic(self->state, topic) == nullptr) return;
-    self->state.groups->send_backs[returned.group][topic].add(1, now);
+    self->state.groups->send_backs.add(returned.group, topic, now);
     self->state.lanes->published()->update(returned.group,
                                            [=](auto& one) { one.returned.add(1, now); });
   });
@@ -66,17 +66,11 @@ void note_send_backs(pointer self, const return_messages& returned) {
 } // namespace
 
 message_counts count_send_backs(pointer self, const group_name& group, const topic_name& topic) {
-  const auto& groups = self->state.groups->send_backs;
-  const auto found = groups.find(group);
-  if (found == groups.end() || !found->second.contains(topic)) return {};
-  return found->second.at(topic).counts(self->clock().now());
+  return self->state.groups->send_backs.counts(group, topic, self->clock().now());
 }
 
 void forget_send_backs(pointer self, const topic_name& topic) {
-  auto& groups = self->state.groups->send_backs;
-  for (auto& [group, topics] : groups)
-    topics.erase(topic);
-  std::erase_if(groups, [](const auto& one) { return one.second.empty(); });
+  self->state.groups->send_backs.forget(topic);
 }
 
 caf::result<send_receipt> take_return(pointer self, return_messages& returned) {

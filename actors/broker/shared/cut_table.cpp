@@ -21,16 +21,23 @@ bool cut_table::apply(const cut_changes& changes) {
     }
     if (reader.is_broadcasting && known.size() >= broadcast_readers_max && !known.contains(key))
       known.erase(known.begin());
+    if (reader.queue.id != membership_queue) topics_.add(reader.group, reader.queue.topic);
     has_changed |= std::exchange(known[key], reader) != reader;
   }
   return has_changed;
 }
 
+void cut_table::forget(const group_name& group) {
+  readers_.erase(group);
+  topics_.remove(group);
+}
+
 void cut_table::forget(const topic_name& topic) {
-  for (auto& [group, known] : readers_)
-    std::erase_if(known, [&](const auto& one) {
+  for (const auto& group : topics_.groups_of(topic))
+    std::erase_if(readers_.at(group), [&](const auto& one) {
       return one.second.queue.topic == topic && one.second.queue.id != membership_queue;
     });
+  topics_.remove(topic);
 }
 
 const checked_reader* cut_table::find(const checked_reader& reader) const {

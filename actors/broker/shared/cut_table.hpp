@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/topic_readers.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -21,7 +22,7 @@ public:
 
   /// False: nothing has changed.
   bool apply(const cut_changes& changes);
-  void forget(const group_name& group) { readers_.erase(group); }
+  void forget(const group_name& group);
   void forget(const topic_name& topic);
 
   /// The oldest first.
@@ -39,6 +40,7 @@ private:
 
   std::vector<log_cut> cuts_;
   std::map<group_name, std::map<reader_key, checked_reader>> readers_;
+  topic_readers topics_; ///< of all rows that the deletion of a topic removes, and some more
 };
 
 /// The metadata store's table, from which groups start.

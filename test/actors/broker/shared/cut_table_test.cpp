@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "actors/broker/shared/cut_table.hpp"
 
 namespace cafmq::cut_table_test {
@@ -14,6 +15,20 @@ TEST_CASE("cut_table: it is bounded, and forgets deleted groups and topics") {
   CHECK(logged.snapshot().readers.size() == 1);
   logged.forget(queue.topic);
   CHECK(logged.snapshot().readers.empty());
+}
+
+TEST_CASE("cut_table: each deletion of a topic removes its readers in all groups, and no others") {
+  const local_queue queue{{"orders"}, {0}};
+  const cut_changes kept{
+    {},
+    {{{"g"}, {{"bills"}, {0}}, {"a"}}, {{"h"}, {queue.topic, membership_queue}, {"a"}, true, 1}}};
+  cut_table logged;
+  logged.apply(kept);
+  for (int round = 0; round < 2; ++round) {
+    REQUIRE(logged.apply({{}, {{{"g"}, queue, {"a"}}, {{"h"}, queue, {"a"}, true}}}));
+    logged.forget(queue.topic);
+    CHECK((logged.snapshot() == kept));
+  }
 }
 
 } // namespace cafmq::cut_table_test
