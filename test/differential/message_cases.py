@@ -248,6 +248,13 @@ def priority(p):
     p.note("priority plain-topic", {"queueId": p.send(p.topic(4), "x", _SYS_MSG_PRIORITY_=2)["queueId"]})
 
 
+def added_queue(p):
+    topic, group = p.topic(1, messages=1), p.group()
+    p.commit(group, topic, 1)
+    p.must(17, p.topic_fields(topic, 2))
+    p.offset("sequence grow then offset in an added queue", group, topic, 1)
+
+
 def sequence(p):
     """Seeded steps of clients and operators on one topic; the state is read back after each."""
     topic, pulling, popping, queues, ends = p.topic(2), p.group(), p.group(), 2, [0] * 4
@@ -281,4 +288,5 @@ def sequence(p):
         p.call(f"{label} then group", 352, {"group": pulling})
 
 
-CASES = [send, batch, reply, pull, lookup, delay, transaction, retry, pop, acknowledge, invisibility, notification, priority, sequence]
+CASES = [send, batch, reply, pull, lookup, delay, transaction, retry, pop, acknowledge, invisibility, notification, priority,
+         added_queue, sequence]
