@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "actors/gateway/overload_log.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::gateway {
@@ -18,8 +19,11 @@ void send_admission::note_input(time_point now, duration backlog) {
 }
 
 bool send_admission::is_saturated(time_point now) {
-  return !windows_.empty()
-         && std::ranges::all_of(windows_, [&](auto& one) { return refuses(one.second, now); });
+  const bool refuses_all = !windows_.empty() && std::ranges::all_of(windows_, [&](auto& one) {
+    return refuses(one.second, now);
+  });
+  if (refuses_all) log_overload(now, timeout_);
+  return refuses_all;
 }
 
 bool send_admission::refuses(window& sends, time_point now) const {
@@ -39,7 +43,10 @@ bool send_admission::refuses(window& sends, time_point now) const {
 send_admission::permit send_admission::admit(std::string_view broker, time_point now) {
   constexpr int cohorts_per_target = 32;
   auto& sends = window_of(broker);
-  if (refuses(sends, now)) return nullptr;
+  if (refuses(sends, now)) {
+    log_overload(now, timeout_);
+    return nullptr;
+  }
   permit result;
   if (!sends.cohorts.empty() && now - sends.cohorts.back().admitted < target() / cohorts_per_target)
     result = sends.cohorts.back().shared.lock();

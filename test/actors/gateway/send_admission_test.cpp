@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/gateway/send_admission.hpp"
+#include "actors/support/log.hpp"
 
 namespace cafmq::send_admission_test {
 namespace {
@@ -42,6 +43,19 @@ struct model {
 };
 
 } // namespace
+
+TEST_CASE("send_admission: lasting refusals are logged once in 10 s") {
+  std::vector<log::line> lines;
+  log::set_sink([&](const log::line& line) { lines.push_back(line); });
+  model one;
+  one.now += 1'000'000h; // the interval applies to the whole process, with its other tests
+  one.run(1s, 1, 1);
+  CHECK(lines.empty());
+  one.run(15s, 3, 1);
+  log::set_sink({});
+  REQUIRE(lines.size() == 2);
+  CHECK(lines[0].sentence.ends_with("node.sendTimeoutMs, which is 3000 ms"));
+}
 
 TEST_CASE("send_admission: at three times its capacity, a broker stays busy and timely") {
   for (const int period : {1, 100}) {
