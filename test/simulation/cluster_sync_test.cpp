@@ -131,7 +131,12 @@ TEST_CASE_FIXTURE(offline_group, "added queues: older groups get their offsets w
     must<topic_changed>(update_topic{bills});
   };
   SUBCASE("the group is loaded") { widen(); }
-  SUBCASE("it is not, and the broker crashes at once") {
+  SUBCASE("another group has just made its first commit") {
+    must<offsets_committed>(commit_offsets{{"recent"}, {}, {{{{"bills"}, {0}}, {0}}}});
+    widen();
+    CHECK(offset("a", "recent", 4) == 0);
+  }
+  SUBCASE("it is not loaded, and the broker crashes at once") {
     restart();
     widen();
     restart();
