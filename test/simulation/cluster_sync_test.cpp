@@ -132,6 +132,7 @@ TEST_CASE_FIXTURE(offline_group, "added queues: older groups get their offsets w
   };
   SUBCASE("the group is loaded") { widen(); }
   SUBCASE("another group has just made its first commit") {
+    must<group_updated>(update_group{{"recent"}});
     must<offsets_committed>(commit_offsets{{"recent"}, {}, {{{{"bills"}, {0}}, {0}}}});
     widen();
     CHECK(offset("a", "recent", 4) == 0);
