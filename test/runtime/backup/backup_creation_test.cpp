@@ -313,11 +313,11 @@ TEST_CASE_FIXTURE(backup_stage, "backup: a corrupt record is reported with its p
 }
 
 TEST_CASE_FIXTURE(backup_stage, "backup: an interrupted one is refused, and is then completed") {
+  location.lost_prefix = "chunks/manifest"; // uploads are parallel, so it may be among the first
   location.requests_left = 3;
   CHECK(refusal(try_create()) == "interrupted");
   location.requests_left = INT32_MAX;
   CHECK(mentions(refusal(try_restore()), "is incomplete"));
-  location.lost_prefix = "chunks/manifest";
   CHECK(mentions(refusal(try_create()), "no backup was made"));
   location.lost_prefix = "none";
   CHECK(create().copied_bytes < 500);
