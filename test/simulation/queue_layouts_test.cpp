@@ -8,6 +8,7 @@
 #include "messages/admin/setting_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/choosing_members.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/message_type.hpp"
 #include "messages/operations.hpp"
 #include "support/producing_stage.hpp"
