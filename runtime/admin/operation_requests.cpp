@@ -99,10 +99,11 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
       auto request = wanted;
       const auto record = records.find(one.broker.address);
       if (record != records.end()) request.assignments.push_back(record->second);
-      one.changes = cluster.ask_broker<settings_changed>(one.broker, request).changes;
+      auto made = cluster.ask_broker<settings_changed>(one.broker, request).changes;
       if (record != records.end())
-        std::erase_if(one.changes,
-                      [](const auto& each) { return each.key == cluster_settings_key; });
+        std::erase_if(made, [](const auto& each) { return each.key == cluster_settings_key; });
+      // Since the trial, a slave may have received the change through its master's log.
+      if (!made.empty()) one.changes = std::move(made);
       done_on += (done_on.empty() ? "" : ", ") + one.broker.address;
     } catch (const refused& end) {
       if (failed)

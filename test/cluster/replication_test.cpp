@@ -132,6 +132,17 @@ void check_nothing_lost(const cluster& nodes, child_process& producer, receipts&
 
 } // namespace
 
+TEST_CASE("replication: config set reports each replica, and warns of a minimum that stops sends") {
+  pair nodes{"SYNC_MASTER"};
+  CHECK(nodes.ask({"config", "set", "fileReservedTime=168"}).size() == 2);
+  const auto warns = [&](const char* assignment) {
+    nodes.ask({"config", "set", assignment, "--dry-run"});
+    return nodes.text_of_log("commands").find("will refuse all sends") != std::string::npos;
+  };
+  CHECK_FALSE(warns("minInSyncReplicas=2"));
+  CHECK(warns("minInSyncReplicas=3"));
+}
+
 TEST_CASE("M6, M7: a consumer goes on at the slave when the master is killed, and skips nothing "
           "when it returns") {
   pair nodes{"SYNC_MASTER"};

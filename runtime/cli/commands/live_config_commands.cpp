@@ -59,6 +59,17 @@ broker_settings settings_after(admin& cluster, const broker_info& broker,
   return next;
 }
 
+void confirm_minimum_replicas(admin& cluster, const broker_name& name, const setting_change& change,
+                              bool is_confirmed) {
+  const auto running =
+    std::ranges::count(value_or_fail(cluster.brokers()), name, &broker_info::name);
+  if (std::atoll(change.after.c_str()) > running)
+    confirm_loss(name.value + " will refuse all sends: minInSyncReplicas=" + change.after
+                   + " exceeds the number of its running replicas, which is "
+                   + std::to_string(running),
+                 is_confirmed);
+}
+
 void confirm_settings(admin& cluster, const live_options& options, change_settings wanted) {
   wanted.only_checks = true;
   for (const auto& [broker, changes] :
@@ -74,6 +85,8 @@ void confirm_settings(admin& cluster, const live_options& options, change_settin
         confirm_loss(cluster.unread(*query),
                      "on " + broker.name.value + " are closed by the new " + one.key,
                      options.yes || options.only_checks);
+      else if (one.key == "broker.minInSyncReplicas")
+        confirm_minimum_replicas(cluster, broker.name, one, options.yes || options.only_checks);
       else if (one.key == "store.tieredStoreGiveUp" && !one.after.empty())
         confirm_loss("the messages that " + broker.name.value
                        + " cannot read from these objects will be skipped, and do not return with "
