@@ -30,7 +30,7 @@ constexpr const char* about =
 constexpr const char* closing =
   "Exit code 0: success; 1: failure; 2: invalid usage or configuration; 3: nothing found, or a "
   "timeout.\n"
-  "Client commands take the name server from -n, then NAMESRV_ADDR, then 127.0.0.1:9876.";
+  "Client commands take the name server from -n, then --config, NAMESRV_ADDR or 127.0.0.1:9876.";
 
 /// Throws command_failed for a word that stands where a command should and is none.
 void check_commands(CLI::App& app, int argc, char** argv) {

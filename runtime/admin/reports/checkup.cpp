@@ -127,8 +127,9 @@ private:
       report.name_servers, [](const auto& one) { return is_standby(one.site.replicas); });
     if (has_master.empty() && report.missing.empty() && !has_standby)
       add(state::no_broker, weight::trouble, "no broker is registered",
-          "Start one: cafmq node --config FILE. If they run, check that their controllers have a "
-          "leader; on empty machines that may need cafmq cluster init --rebuild.");
+          "Start one: cafmq node --config FILE. If some run, start the other replicas: the leading "
+          "controller logs election-waits with what it needs. If the controllers have no "
+          "leader, on empty machines that may need cafmq cluster init --rebuild.");
     for (const auto& broker : report.missing)
       add(state::broker_missing, weight::trouble,
           "broker " + broker.broker.value + " at " + broker.address + " has been missing for "

@@ -204,10 +204,11 @@ void security_folder::write(const std::string& file, const std::string& text, se
 std::vector<certificate_ptr> security_folder::authorities() const {
   auto all = certificates_in(text_if_there(path_ + "/authority.pem"));
   if (all.empty())
-    throw command_failed(exit_code::wrong_use,
-                         path_
-                           + "/authority.pem is missing or holds no certificate; cafmq security "
-                             "init creates it");
+    throw command_failed(
+      exit_code::wrong_use,
+      path_
+        + "/authority.pem is missing or holds no certificate; in a folder of cafmq cluster init, "
+          "name its subfolder operator. Otherwise cafmq security init creates the file");
   return all;
 }
 
