@@ -191,6 +191,8 @@ def faults_of_events():
                 yield f"docs/events.md: {event} is explained twice"
             if severity in ("warn", "error") and "**To do:**" not in text:
                 yield f"docs/events.md: {event} has no way out: add a paragraph that begins with **To do:**"
+            if re.search(r"(?<!\()(?<![Ss]ee\s)\[[^]]*\]\(", text):
+                yield f"docs/events.md: {event}: cafmq explain prints only the path of a link: put the link after 'See' or in parentheses"
             explained[event] = SEVERITIES.index(severity)
     for event in sorted(used.keys() - explained.keys()):
         yield f"docs/events.md: {event} is logged and not explained: say what it means and what to do"
