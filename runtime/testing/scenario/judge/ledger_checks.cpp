@@ -116,7 +116,8 @@ std::optional<allowance> reason_to_survive(const evidence& seen, const message_f
   if (message.first(fact::stored_twice) || message.first(fact::resent_truncated)
       || restores_moved_timers(seen.of, recall.at))
     return allowance::recalled_duplicate;
-  if (message.first(fact::recall_lost)) return allowance::lost_recall;
+  if (const auto* loss = message.first(fact::recall_lost); loss != nullptr && loss->at <= delivered)
+    return allowance::lost_recall;
   if (message.first(fact::recall_taken_over)) return std::nullopt;
   return seen.replicas.left_behind(recall.at, delivered);
 }

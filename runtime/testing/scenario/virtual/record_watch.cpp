@@ -211,10 +211,11 @@ void record_watch::ends_as_master(const std::string& process) {
 
 void record_watch::discard_for(const std::string& process, allowance cause) {
   auto all = contents_of(cluster_, story_, replicas_of(story_, process));
+  const auto own = contents_of(cluster_, story_, {process});
+  note_expired_recalls(all, own, cause);
   all.begin = INT64_MAX; // of the shortest log: unrelated logs have their own positions
   for (const auto& replica : replicas_of(story_, process))
     all.begin = std::min(all.begin, contents_of(cluster_, story_, {replica}).begin);
-  const auto own = contents_of(cluster_, story_, {process});
   const auto missing = missing_records(all, own);
   if (missing.empty()) return;
   for (const auto& replica : replicas_of(story_, process)) {
@@ -246,6 +247,31 @@ void record_watch::note_destroyed(const log_contents& before, const log_contents
         add({.what = audit_entry::kind::recall_lost, .message = recall->second});
     }
     add(std::move(entry));
+  }
+  note_expired_recalls(before, after, cause);
+}
+
+/// A recall expires with its timer, and then a fault finds no record of it to destroy. It is lost
+/// all the same if the remaining logs have the timer, and have neither got nor expired the recall.
+void record_watch::note_expired_recalls(const log_contents& before, const log_contents& after,
+                                        allowance cause) {
+  for (const auto& [recall, message] : recalls_) {
+    const auto& [broker, key] = recall;
+    const auto position = std::get<0>(key);
+    const bool had_expired = position < before.begin && !before.records.contains(key);
+    if (!had_expired || position < after.begin || after.records.contains(key)) continue;
+    const audit_entry loss{.at = now_(),
+                           .what = audit_entry::kind::recall_lost,
+                           .message = message,
+                           .place = {.broker = broker},
+                           .cause = cause,
+                           .is_last = true};
+    const auto is_its_timer = [&](const auto& one) {
+      return one.second.message == loss.message && one.second.place.topic == timer_topic
+             && one.second.place.broker == loss.place.broker;
+    };
+    if (std::ranges::any_of(after.records, is_its_timer) && reason_to_miss(loss, story_))
+      add({.what = loss.what, .message = message});
   }
 }
 

@@ -74,6 +74,7 @@ public:
 private:
   void lose_set_aside(const std::string& process, const log_contents& before);
   void note_destroyed(const log_contents& before, const log_contents& after, allowance cause);
+  void note_expired_recalls(const log_contents& before, const log_contents& after, allowance cause);
   /// Whether it is the first master of a promoted site. Notes its records then.
   bool takes_over_site(const std::string& master);
   void look_at(const std::string& replica);
