@@ -59,6 +59,7 @@ enum class bug : std::uint8_t {
   keep_overruled_site,     ///< a site stays active although the other one was forced to take over
   delete_unconfirmed,      ///< a topic's messages go before the deletion is confirmed, for good
   expire_unconfirmed,      ///< retention follows changes that a failover can still undo
+  ignore_recall,           ///< a recall is confirmed, and its timer is delivered
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

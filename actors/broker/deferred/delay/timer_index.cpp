@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "actors/broker/deferred/due_batches.hpp"
+#include "config/planted_bug.hpp"
 
 namespace cafmq {
 
@@ -73,7 +74,7 @@ void timer_index::learn(std::int64_t code, const std::string& name) {
   const auto offset = unread_.front().value;
   unread_.pop_front();
   if (code == 0) return close(offset); // it does not say when: nobody can deliver it
-  if (code < 0) recalled_.add(name, -code);
+  if (code < 0 && !planted(bug::ignore_recall)) recalled_.add(name, -code);
   put(offset, std::abs(code));
 }
 
