@@ -1,3 +1,7 @@
+#include "messages/admin/group_changes.hpp"
+#include "messages/codec/key_copies.hpp"
+#include "messages/compaction.hpp"
+#include "messages/names.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::timer_moves_test {
@@ -87,6 +91,56 @@ TEST_CASE_FIXTURE(unanswered_move, "drain: after it is cancelled, timers outlast
   send_delayed("new", property::delay_milliseconds, "5000");
   system.advance(65s);
   CHECK(bodies("a") == texts{"level", "new", "timer"});
+}
+
+TEST_CASE_FIXTURE(live_stage, "moves: what a drain has moved survives a power cut of the target") {
+  std::string topic = "orders";
+  const auto send_back = [&](const char* to, std::int32_t delay_level) {
+    topic = to;
+    must<send_receipt>(message("moved"));
+    must<group_updated>(update_group{{"billing"}, 5});
+    commit(1);
+    must<send_receipt>(return_messages{{"billing"}, pull("a", "orders", 0, 1), 1, delay_level});
+  };
+  SUBCASE("a timer") { send_delayed("moved", property::delay_milliseconds, "30000"); }
+  SUBCASE("a delay level") { send_delayed("moved", property::delay, "4"); }
+  SUBCASE("a retry") { send_back("%RETRY%billing", 1); }
+  SUBCASE("a dead letter") { send_back("%DLQ%billing", -1); }
+  change({"drainTo=b"});
+  for (int step = 0; drain().moved == 0; ++step) {
+    REQUIRE(step < 2'000);
+    system.advance(10ms);
+  }
+  power_cut({"a", "b"});
+  REQUIRE_FALSE(start("b"));
+  system.advance(40s);
+  CHECK(bodies("b", topic) == texts{"moved"});
+}
+
+TEST_CASE_FIXTURE(live_stage, "moves: a message from another store is synced before its receipt") {
+  auto batch = message("moved");
+  batch.any_type = true;
+  bool is_synced = true;
+  SUBCASE("a set-aside message") {
+    batch.producer_group.value = tools_group;
+    batch.repeated = true;
+  }
+  SUBCASE("a set-aside half message") { batch.half = batch.repeated = true; }
+  SUBCASE("a key of a migration") {
+    auto prices = topic_on("a");
+    prices.topic = {"prices"};
+    prices.attributes = {{cleanup_policy_attribute, compaction_policy}};
+    must<topic_changed>(update_topic{prices});
+    batch = message("moved", "KEYS\1k\2", "prices");
+    batch.producer_group.value = key_copy_group;
+  }
+  SUBCASE("but not a repeated send") {
+    batch.repeated = true;
+    is_synced = false;
+  }
+  const auto receipt = must<send_receipt>(batch);
+  const auto store = must<broker_status>(get_broker_status{}).store;
+  CHECK((store.log_flushed > receipt.first_position) == is_synced);
 }
 
 } // namespace cafmq::timer_moves_test

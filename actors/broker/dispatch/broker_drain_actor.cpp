@@ -116,27 +116,30 @@ caf::result<send_receipt> move_timers(pointer self, deliver_due& due) {
 
 caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved) {
   const auto& broker = self->state;
-  deliver_due due{std::move(moved.batch)};
-  due.batch.needs_replicas = true;
-  due.batch.repeated &= has_move_mark(due.batch.drafts.span());
-  const auto topic = due.batch.topic;
+  auto batch = std::move(moved.batch);
+  batch.needs_replicas = true;
+  batch.repeated &= has_move_mark(batch.drafts.span());
+  const auto topic = batch.topic;
   if (!broker.config.drain_to.empty())
     return make_error(errc::service_not_available,
                       "broker " + broker.config.broker_name + " is also being drained");
   const bool is_timer = topic.value == timer_topic;
   const auto* known = open_topic(broker, topic);
-  due.batch.is_key_copy = known != nullptr && is_compacted(*known);
-  if (due.batch.queue.value < 0
-      || (!is_timer && !due.batch.is_key_copy && !is_retry_topic(topic)
+  batch.is_key_copy = known != nullptr && is_compacted(*known);
+  if (batch.queue.value < 0
+      || (!is_timer && !batch.is_key_copy && !is_retry_topic(topic)
           && !is_dead_letter_topic(topic)))
     return make_error(errc::no_permission,
                       "only timers, retries, dead letters and compacted topics can be moved");
   if (is_timer) tell_used(self, timer_level);
-  if (known != nullptr) return take_due(self, due);
   auto promise = self->make_response_promise<send_receipt>();
+  if (known != nullptr) {
+    take_moved(self, batch, promise);
+    return promise;
+  }
   auto store = [=](const caf::expected<topic_config>& made) mutable {
     if (made)
-      promise.delegate(caf::actor_cast<delay_host_handle>(self), std::move(due));
+      take_moved(self, batch, promise);
     else
       promise.deliver(made.error());
   };

@@ -27,6 +27,7 @@
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "messages/send_user.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::front_door {
 
@@ -104,6 +105,26 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   return queue_actor(self, is_put_off ? *topics_of(broker).find(batch.topic) : topic, batch.queue);
 }
 
+/// The same for messages that a broker has accepted before.
+caf::expected<message_queue_handle> admit_due(pointer self, send_batch& batch) {
+  auto& broker = self->state;
+  const auto* topic = open_topic(broker, batch.topic);
+  if (topic == nullptr) {
+    // The log knows of each deletion, so this one was made too late to be copied.
+    if (topics_of(broker).find(batch.topic) == nullptr)
+      make_found_topic(self, batch.topic, batch.queue.value + 1);
+    return make_error(errc::topic_not_exist,
+                      "topic " + batch.topic.value + " is being created or deleted");
+  }
+  // A queue that is closed for sends is about to be removed.
+  const auto [fewer, more] = std::minmax(topic->read_queues, topic->write_queues);
+  batch.queue.value %= std::max(fewer > 0 ? fewer : more, 1);
+  batch.was_accepted = true;
+  batch.taken = self->clock().now();
+  if (auto refused = take_room(broker, batch)) return refused;
+  return queue_actor(self, *topic, batch.queue);
+}
+
 /// The first send to a topic makes it, where that is allowed, and waits until that is on disk.
 /// `go_on` gets the batch and its queue then, or the reason why not.
 template <class GoOn>
@@ -120,14 +141,43 @@ caf::error create_and_send(pointer self, send_batch& batch, GoOn go_on) {
 
 using send_promise = caf::typed_response_promise<send_receipt>;
 
-/// The sender hears which queue the priority of its message has led to.
-void store_by_priority(pointer self, const message_queue_handle& queue, send_batch& batch,
-                       send_promise promise) {
+/// What the broker does between the log's receipt and its own response.
+struct receipt_steps {
+  /// The sender hears which queue the priority of its message has led to.
+  bool names_queue = false;
+  /// The sender gives up its own copy, which may have been on a disk for days. So the log is synced
+  /// also under ASYNC_FLUSH. The flusher does that once for all that wait.
+  bool syncs = false;
+
+  bool any() const { return names_queue || syncs; }
+};
+
+/// The keys of a migration, or set-aside messages. Half messages keep their producer group, so this
+/// also matches one that a proxy repeats. Pre: the batch is admitted.
+bool is_from_another_store(const send_batch& batch) {
+  return batch.is_key_copy
+         || (batch.repeated && batch.any_type
+             && (batch.half || batch.producer_group.value == tools_group));
+}
+
+void respond_when_synced(pointer self, const send_receipt& receipt, send_promise promise) {
+  make_request(self, self->state.parts.commit_log, caf::infinite, sync_log{})
+    .then([=](const log_synced&) mutable { promise.deliver(receipt); },
+          [=](const caf::error& why) mutable {
+            promise.deliver(
+              make_error(errc::outcome_unknown,
+                         "the message is stored, but the disk is failing: " + sentence(why)));
+          });
+}
+
+void store_and_respond(pointer self, const message_queue_handle& queue, send_batch& batch,
+                       receipt_steps steps, send_promise promise) {
   const auto place = batch.queue;
   make_request(self, queue, caf::infinite, std::move(batch))
     .then(
       [=](send_receipt receipt) mutable {
-        receipt.queue = place;
+        if (steps.names_queue) receipt.queue = place;
+        if (steps.syncs) return respond_when_synced(self, receipt, promise);
         promise.deliver(receipt);
       },
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
@@ -141,10 +191,12 @@ bool is_by_priority(const state& broker, const topic_name& topic) {
 /// The batch goes to its queue, with the promise to answer it, or is refused.
 auto answer_with(pointer self, send_promise promise) {
   return [self, promise](send_batch& waited, caf::expected<message_queue_handle> queue) mutable {
+    const receipt_steps steps{is_by_priority(self->state, waited.topic),
+                              is_from_another_store(waited)};
     if (!queue)
       promise.deliver(queue.error());
-    else if (is_by_priority(self->state, waited.topic))
-      store_by_priority(self, *queue, waited, promise);
+    else if (steps.any())
+      store_and_respond(self, *queue, waited, steps, promise);
     else
       promise.delegate(*queue, std::move(waited));
   };
@@ -212,9 +264,11 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
   if (const auto* topic = open_topic(broker, batch.topic)) {
     auto queue = admit(self, *topic, batch);
     if (!queue) return queue.error();
-    if (type_of(*topic) != message_type::priority) return self->delegate(*queue, std::move(batch));
+    const receipt_steps steps{type_of(*topic) == message_type::priority,
+                              is_from_another_store(batch)};
+    if (!steps.any()) return self->delegate(*queue, std::move(batch));
     auto placed = self->make_response_promise<send_receipt>();
-    store_by_priority(self, *queue, batch, placed);
+    store_and_respond(self, *queue, batch, steps, placed);
     return placed;
   }
   auto promise = self->make_response_promise<send_receipt>();
@@ -248,25 +302,18 @@ void take_oneway(pointer self, send_oneway& oneway) {
 
 caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
   if (due.moves) return move_timers(self, due);
-  auto& broker = self->state;
-  auto& batch = due.batch;
-  const auto* topic = open_topic(broker, batch.topic);
-  if (topic == nullptr) {
-    // The log knows of each deletion, so this one was made too late to be copied.
-    if (topics_of(broker).find(batch.topic) == nullptr)
-      make_found_topic(self, batch.topic, batch.queue.value + 1);
-    return make_error(errc::topic_not_exist,
-                      "topic " + batch.topic.value + " is being created or deleted");
-  }
-  // A queue that is closed for sends is about to be removed.
-  const auto [fewer, more] = std::minmax(topic->read_queues, topic->write_queues);
-  batch.queue.value %= std::max(fewer > 0 ? fewer : more, 1);
-  batch.was_accepted = true;
-  batch.taken = self->clock().now();
-  if (auto refused = take_room(broker, batch)) return refused;
-  auto queue = queue_actor(self, *topic, batch.queue);
+  auto queue = admit_due(self, due.batch);
   if (!queue) return queue.error();
-  return self->delegate(*queue, std::move(batch));
+  return self->delegate(*queue, std::move(due.batch));
+}
+
+void take_moved(pointer self, send_batch& batch, send_promise promise) {
+  if (auto refused = check_duty(self->state, service::storing))
+    promise.deliver(std::move(refused));
+  else if (const auto queue = admit_due(self, batch))
+    store_and_respond(self, *queue, batch, {.syncs = true}, promise);
+  else
+    promise.deliver(queue.error());
 }
 
 caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
