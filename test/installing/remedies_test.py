@@ -82,6 +82,29 @@ def test_a_quota(site):
     site.run(burst)
 
 
+@cures("`overloaded`")
+def test_a_send_timeout_in_seconds(site):
+    def set_timeout(value):
+        site.service("stop", *THREE)
+        for host in THREE:
+            site.on(host, f"""sed -Ei 's/("sendTimeoutMs": )[0-9]+/\\1{value}/' {BROKER_FILE}""")
+        site.service("start", *THREE)
+        return site.roles()[0]
+
+    site.add_user("busy", "Topic:orders Pub")
+    (site.folder / "busy.json").write_text(
+        '{"client": {"namesrvAddr": "mq1:9876", "useTLS": true, "accessKey": "busy", "secretKey": "secret"}}')
+    burst = "produce orders --count 5000 --size 1000 --mode async --config busy.json"
+    log = site.folder / f"{set_timeout(1)}-broker-a.log"
+    site.run(burst, code=(0, 1))  # this client repeats refused sends
+    assert "sends-overloaded" in log.read_text()
+    log = site.folder / f"{set_timeout(3000)}-broker-a.log"
+    site.recovers()
+    before = len(log.read_text())
+    site.run(burst)
+    assert "sends-overloaded" not in log.read_text()[before:]
+
+
 @cures("A wrong password or a missing permission")
 def test_a_refused_user(site):
     site.add_user("shop")
