@@ -51,8 +51,11 @@ def start_apache(servers):
     servers.apache("old-slave")
     for topic in ("orders", "ledger"):
         create_topic(OLD, topic, 4, ADMIN)
-    for group in ("billing", "accounts"):
+    for group, topic in (("billing", "orders"), ("accounts", "ledger")):
         must(OLD, 200, {"groupName": group, "retryMaxTimes": 7}, ADMIN)
+        # Without an offset, Apache's client asks for an empty queue's end in a second request, and skips what has arrived by then.
+        for queue in range(4):
+            must(OLD, 15, b"", ADMIN, consumerGroup=group, topic=topic, queueId=queue, commitOffset=0)
     # Apache authorizes the answer to a transaction check as a send to its half topic.
     entries = [{"resource": one, "actions": ["Pub", "Sub"], "decision": "Allow"}
                for one in ("Topic:orders", "Topic:ledger", "Topic:RMQ_SYS_TRANS_HALF_TOPIC", "Group:billing", "Group:accounts")]
