@@ -48,9 +48,8 @@ bool skips_unread_queue(pointer self, const check_broadcast_start& pull) {
 
 broadcast_member_list all_broadcasters(pointer self) {
   broadcast_member_list result;
-  for (const auto& row : self->state.parts.tables.cuts().snapshot().readers)
-    if (row.queue.id == membership_queue)
-      result.subscriptions.push_back({row.group, row.client, row.queue.topic, row.cut_epoch});
+  for (const auto& row : self->state.parts.tables.cuts().members())
+    result.subscriptions.push_back({row.group, row.client, row.queue.topic, row.cut_epoch});
   return result;
 }
 
@@ -63,9 +62,9 @@ void note_added_queues(pointer self, const topic_changes& changes) {
         added.emplace(topic.topic, std::move(queues));
   if (added.empty() || self->state.role != metadata_role::leading) return;
   cut_changes rows;
-  for (const auto& member : all_broadcasters(self).subscriptions)
-    if (added.contains(member.topic))
-      for (const auto& one : added.at(member.topic))
+  for (const auto& [topic, queues] : added)
+    for (const auto& member : tables.cuts().members_of(topic))
+      for (const auto& one : queues)
         if (auto row = unread_row(member.group, member.client, one.queue);
             tables.cuts().find(row) == nullptr)
           rows.readers.push_back(std::move(row));

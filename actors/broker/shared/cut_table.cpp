@@ -21,7 +21,8 @@ bool cut_table::apply(const cut_changes& changes) {
     }
     if (reader.is_broadcasting && known.size() >= broadcast_readers_max && !known.contains(key))
       known.erase(known.begin());
-    if (reader.queue.id != membership_queue) topics_.add(reader.group, reader.queue.topic);
+    if (reader.queue.id == membership_queue) topics_.add(reader.group, {});
+    topics_.add(reader.group, reader.queue.topic);
     has_changed |= std::exchange(known[key], reader) != reader;
   }
   return has_changed;
@@ -33,11 +34,35 @@ void cut_table::forget(const group_name& group) {
 }
 
 void cut_table::forget(const topic_name& topic) {
+  if (topic.value.empty()) return;
   for (const auto& group : topics_.groups_of(topic))
     std::erase_if(readers_.at(group), [&](const auto& one) {
       return one.second.queue.topic == topic && one.second.queue.id != membership_queue;
     });
+  const auto kept = members_of(topic);
   topics_.remove(topic);
+  for (const auto& row : kept)
+    topics_.add(row.group, topic);
+}
+
+std::vector<checked_reader> cut_table::members() const {
+  std::vector<checked_reader> result;
+  for (const auto& group : topics_.groups_of({}))
+    for (const auto& [key, row] : readers_.at(group))
+      if (row.queue.id == membership_queue) result.push_back(row);
+  return result;
+}
+
+std::vector<checked_reader> cut_table::members_of(const topic_name& topic) const {
+  const local_queue queue{topic, membership_queue};
+  std::vector<checked_reader> result;
+  for (const auto& group : topics_.groups_of(topic)) {
+    const auto& rows = readers_.at(group);
+    for (auto at = rows.lower_bound({queue, {}}); at != rows.end() && at->second.queue == queue;
+         ++at)
+      result.push_back(at->second);
+  }
+  return result;
 }
 
 const checked_reader* cut_table::find(const checked_reader& reader) const {

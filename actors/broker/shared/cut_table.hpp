@@ -31,6 +31,9 @@ public:
   const checked_reader* find(const checked_reader& reader) const;
   /// Applied to an empty table, it gives this one, or its part that concerns `group`.
   cut_changes snapshot(const group_name* group = nullptr) const;
+  /// The membership rows of broadcasting consumers: all, or those of one topic.
+  std::vector<checked_reader> members() const;
+  std::vector<checked_reader> members_of(const topic_name& topic) const;
 
 private:
   using reader_key = std::pair<local_queue, client_id>;
@@ -40,7 +43,8 @@ private:
 
   std::vector<log_cut> cuts_;
   std::map<group_name, std::map<reader_key, checked_reader>> readers_;
-  topic_readers topics_; ///< of all rows that the deletion of a topic removes, and some more
+  /// Of all rows, and some more. Groups with membership rows are also under the empty name.
+  topic_readers topics_;
 };
 
 /// The metadata store's table, from which groups start.

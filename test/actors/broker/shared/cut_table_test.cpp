@@ -29,6 +29,12 @@ TEST_CASE("cut_table: each deletion of a topic removes its readers in all groups
     logged.forget(queue.topic);
     CHECK((logged.snapshot() == kept));
   }
+  CHECK((logged.members() == std::vector{kept.readers[1]}));
+  CHECK((logged.members_of(queue.topic) == logged.members()));
+  CHECK(logged.members_of({"bills"}).empty());
+  logged.forget(group_name{"h"});
+  CHECK(logged.members().empty());
+  CHECK(logged.members_of(queue.topic).empty());
 }
 
 } // namespace cafmq::cut_table_test
