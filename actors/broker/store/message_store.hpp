@@ -423,7 +423,8 @@ private:
   std::optional<std::chrono::steady_clock::time_point> retained_copied_at_;
 
   queue_offset catalog_first_ = no_offset;
-  queue_offset catalog_end_; ///< of its queue, as far as it was read
+  queue_offset catalog_end_;                       ///< of its queue, as far as it was read
+  std::int64_t tier_bytes_ = 0, tier_objects_ = 0; ///< the sums of the catalog
   log_position catalog_position_{-1};
   bool is_catalog_restored_ = false;
 

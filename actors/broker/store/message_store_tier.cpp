@@ -71,6 +71,8 @@ caf::expected<void> message_store::load_catalog() {
 void message_store::apply_catalog() {
   auto& tier = contents_->sealed.tier;
   const auto catalog = tier.catalog();
+  tier_bytes_ = catalog->bytes();
+  tier_objects_ = catalog->objects();
   for (const auto& queue : contents_->queues.all()) {
     const auto* entry = catalog->find(queue->name);
     const bool counts = entry != nullptr && entry->first < entry->end
@@ -112,8 +114,8 @@ tier_status message_store::tier() const {
   const auto unsent =
     visible_.value / segment * segment - std::max(catalog->uploaded_until, begin()).value;
   tier_status result{contents_->has_tier(),
-                     catalog->bytes(),
-                     catalog->objects(),
+                     tier_bytes_,
+                     tier_objects_,
                      contents_->has_tier() ? std::max<std::int64_t>(unsent, 0) : 0,
                      catalog->uploaded_until,
                      catalog->ranges.empty() ? 0 : catalog->ranges.front().oldest,

@@ -52,6 +52,8 @@ TEST_CASE_FIXTURE(tier_stage, "tier: no segment goes before its upload is verifi
   delete_segments();
   CHECK(store->begin().value > 0);
   CHECK(store->tier().problem.empty());
+  CHECK(store->tier().bytes == catalog().bytes());
+  CHECK(store->tier().objects == catalog().objects());
   CHECK(replay() == numbered(0, 60));
   const local_queue queue{{"orders"}, {0}};
   CHECK(store->view()->offsets(queue).min.value == 0);
