@@ -98,15 +98,24 @@ caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs) {
 }
 
 /// The retention of the master goes by what its log says, so that slaves can retain the same.
+/// One pass in slices indexes the changed groups. The response adds what has changed behind that
+/// pass, so it shows the tables at one moment.
 caf::result<retention_facts> facts_for(pointer self, const get_consumer_positions& request) {
+  constexpr std::size_t slice_budget = 500;
+  auto promise = self->make_response_promise<retention_facts>();
+  if (auto next = self->state.parts.tables.index_progress(request.resume_at, slice_budget)) {
+    promise.delegate(caf::actor_cast<position_source_handle>(self),
+                     get_consumer_positions{request.expires_before, std::move(*next)});
+    return promise;
+  }
   auto& history = self->state.parts.history;
   if (request.expires_before.value > 0) history.require_replay(request.expires_before);
-  auto promise = self->make_response_promise<retention_facts>();
   const auto respond = [=]() mutable {
-    const auto& tables = self->state.parts.tables;
+    auto& tables = self->state.parts.tables;
     promise.deliver(retention_facts{tables.progress_for_retention(), tables.retentions(),
                                     tables.expiry(), tables.compacted_topics(), tables.log_id(),
-                                    self->state.parts.history.is_leading(), tables.cuts().cuts()});
+                                    self->state.parts.history.is_leading(), tables.cuts().cuts(),
+                                    tables.topics_awaiting_key_copies()});
   };
   append_due(self, respond);
   return promise;

@@ -40,6 +40,21 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
     offsets_[owner.group][owner.topic] = std::move(queues);
     readers_.add(owner.group, owner.topic);
   }
+  for (const auto& [name, topic] : topics_.topics)
+    index_policy(name, topic);
+  note_all_groups_changed();
+}
+
+void metadata_tables::note_all_groups_changed() {
+  for (auto& group : known_groups())
+    unindexed_.insert(unindexed_.end(), std::move(group));
+}
+
+void metadata_tables::index_policy(const topic_name& name, const topic_config& topic) {
+  if (is_compacted(topic) || retention_of(topic).count() > 0)
+    with_policy_.insert(name);
+  else
+    with_policy_.erase(name);
 }
 
 wall_time_ms metadata_tables::created_at(const topic_name& topic) const {
@@ -90,11 +105,16 @@ std::size_t metadata_tables::settle(const log_past& past) {
       one.cut(settled(stored_queue_of(one.queue), {INT64_MAX}));
   }
   std::erase_if(popped_, [](const auto& one) { return one.second.empty(); });
+  note_all_groups_changed();
   return changed;
 }
 
 bool metadata_tables::take_topics(topics_document topics) {
   const auto before = std::exchange(topics_, std::move(topics)).topics;
+  with_policy_.clear();
+  for (const auto& [name, topic] : topics_.topics)
+    index_policy(name, topic);
+  note_all_groups_changed();
   std::erase_if(unlisted_, [&](const auto& one) { return topics_.topics.contains(one.first); });
   auto has_gone = [&](const auto& entry) {
     auto known = before.find(entry.first);
@@ -124,6 +144,7 @@ bool metadata_tables::set_offsets(const save_offsets& changed) {
     is_changed |= is_new || known->second != offset;
     known->second = offset;
   }
+  if (is_changed) unindexed_.insert(changed.group);
   return is_changed;
 }
 
@@ -134,6 +155,7 @@ bool metadata_tables::set_owners(const save_owners& changed) {
   for (const auto& one : known)
     readers_.add(changed.group, one.queue.topic);
   if (known.empty()) owners_.erase(changed.group);
+  if (is_changed) unindexed_.insert(changed.group);
   return is_changed;
 }
 
@@ -142,6 +164,7 @@ bool metadata_tables::set_popped(const save_popped& changed) {
   const auto is_changed = known != changed.popped;
   known = changed.popped;
   if (known.empty()) popped_.erase(changed.group);
+  unindexed_.insert(changed.group);
   return is_changed;
 }
 
@@ -151,11 +174,13 @@ bool metadata_tables::forget(const forget_offsets& what) {
     return forget_group(what.group) || has_more;
   }
   if (!what.group.value.empty()) {
+    unindexed_.insert(what.group);
     auto found = offsets_.find(what.group);
     return found != offsets_.end() && found->second.erase(what.topic) > 0;
   }
   std::size_t dropped = 0;
   for (const auto& group : readers_.groups_of(what.topic)) {
+    unindexed_.insert(group);
     if (const auto found = offsets_.find(group); found != offsets_.end())
       dropped += found->second.erase(what.topic);
     const auto owners = owners_.find(group);
@@ -188,8 +213,9 @@ std::vector<group_progress> metadata_tables::progress_in(const std::set<topic_na
 
 std::size_t metadata_tables::count_light_offsets() const {
   std::size_t count = 0;
-  for (const auto& [group, topics] : offsets_)
-    if (has_light_prefix(group.value)) count += topics.size();
+  for (auto at = offsets_.lower_bound({std::string{light_prefix}});
+       at != offsets_.end() && at->first.value.starts_with(light_prefix); ++at)
+    if (has_light_prefix(at->first.value)) count += at->second.size();
   return count;
 }
 
@@ -252,10 +278,12 @@ void metadata_tables::take_groups(groups_document groups) {
   const auto before = std::exchange(groups_, std::move(groups)).groups;
   for (const auto& [group, settings] : before)
     if (!groups_.groups.contains(group)) forget_group(group);
+  note_all_groups_changed();
 }
 
 /// The offsets are of the log that the master writes, so they belong to its epoch.
 bool metadata_tables::take_progress(const group_progress& progress) {
+  unindexed_.insert(progress.group);
   group_offsets now;
   for (const auto& [queue, offset, history] : progress.offsets) {
     now[queue.topic][queue.id] = offset;
@@ -308,6 +336,7 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
 
 void metadata_tables::take_delays(const delays_document& known) {
   if (known.offsets.empty()) return;
+  unindexed_.insert(group_name{std::string{schedule_group}});
   readers_.add({std::string{schedule_group}}, {std::string{schedule_topic}});
   auto& queues = offsets_[{std::string{schedule_group}}][{std::string{schedule_topic}}];
   for (const auto& [level, offset] : known.offsets) {
@@ -340,19 +369,42 @@ std::string metadata_tables::offsets_text(wall_time_ms now) {
 
 std::map<topic_name, std::chrono::milliseconds> metadata_tables::retentions() const {
   std::map<topic_name, std::chrono::milliseconds> result;
-  for (const auto& [name, topic] : topics())
-    if (const auto own = retention_of(topic); own.count() > 0) result.emplace(name, own);
+  for (const auto& name : with_policy_)
+    if (const auto own = retention_of(topics().at(name)); own.count() > 0)
+      result.emplace(name, own);
   return result;
 }
 
 std::set<topic_name> metadata_tables::compacted_topics() const {
   std::set<topic_name> result;
-  for (const auto& [name, topic] : topics())
-    if (is_compacted(topic)) result.insert(name);
+  for (const auto& name : with_policy_)
+    if (is_compacted(topics().at(name))) result.insert(name);
   return result;
 }
 
-std::vector<group_progress> metadata_tables::progress_for_retention() const {
+std::optional<group_name> metadata_tables::index_progress(const group_name& from,
+                                                          std::size_t budget) {
+  std::size_t work = 0;
+  for (auto at = unindexed_.lower_bound(from); at != unindexed_.end(); at = unindexed_.erase(at)) {
+    if (work >= budget) return *at;
+    auto next = progress_of(*at);
+    work += 1 + next.offsets.size() + next.owners.size();
+    for (const auto& one : next.popped)
+      work += 1 + one.open.size() + one.ahead.open.size();
+    if (groups().contains(*at) || offsets_.contains(*at) || owners_.contains(*at))
+      index_.set(std::move(next));
+    else
+      index_.erase(*at);
+  }
+  return std::nullopt;
+}
+
+const progress_index& metadata_tables::progress_for_retention() {
+  index_progress({}, SIZE_MAX);
+  return index_;
+}
+
+std::set<topic_name> metadata_tables::topics_awaiting_key_copies() const {
   const auto setting = [this](const char* key) {
     return settings_.values.contains(key) ? settings_.values.at(key) : std::string{};
   };
@@ -361,13 +413,11 @@ std::vector<group_progress> metadata_tables::progress_for_retention() const {
     return attribute.first.starts_with(pending_keys_prefix) && attribute.second == "true"
            && !is_retired_by(retired, {attribute.first.substr(pending_keys_prefix.size())});
   };
-  group_progress copies{{std::string{key_copy_group}}, {}};
-  for (const auto& [name, topic] : topics())
-    if (is_compacted(topic) && (is_drained || std::ranges::any_of(topic.attributes, is_pending)))
-      copies.offsets.push_back({{name, {0}}, {0}});
-  auto all = progress();
-  if (!copies.offsets.empty()) all.push_back(std::move(copies));
-  return all;
+  auto result = compacted_topics();
+  std::erase_if(result, [&](const topic_name& name) {
+    return !is_drained && std::ranges::none_of(topics().at(name).attributes, is_pending);
+  });
+  return result;
 }
 
 } // namespace cafmq

@@ -9,6 +9,7 @@
 
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/shared/log_past.hpp"
+#include "actors/broker/shared/progress_index.hpp"
 #include "actors/broker/topic_readers.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
@@ -81,6 +82,7 @@ public:
   bool forget(const forget_offsets& what);
   /// All offsets of a group. False when there were none.
   bool forget_group(const group_name& group) {
+    unindexed_.insert(group);
     owners_.erase(group);
     cuts_.forget(group);
     readers_.remove(group);
@@ -103,9 +105,13 @@ public:
   std::vector<group_progress> progress() const;
   /// Likewise, of those that have offsets in one of these topics.
   std::vector<group_progress> progress_in(const std::set<topic_name>& topics) const;
-  /// `progress`, and `key_copy_group` at the start of each compacted topic whose keys a drain has
-  /// yet to copy, from this broker or to it.
-  std::vector<group_progress> progress_for_retention() const;
+  /// Indexes the changed groups from `from` on, until it has copied `budget` groups, offsets and
+  /// pops. Returns where to resume; nullopt: it has reached the end.
+  std::optional<group_name> index_progress(const group_name& from, std::size_t budget);
+  /// As `progress`. It first indexes all changes that `index_progress` has left.
+  const progress_index& progress_for_retention();
+  /// The compacted topics whose keys a drain has yet to copy, from this broker or to it.
+  std::set<topic_name> topics_awaiting_key_copies() const;
   /// All that have settings or progress, sorted.
   std::vector<group_name> known_groups() const;
 
@@ -149,10 +155,13 @@ private:
   bool apply_one(const cut_changes& changes) { return cuts_.apply(changes); }
   bool apply_one(const log_identity& now) { return std::exchange(log_id_, now.id) != now.id; }
 
+  void note_all_groups_changed();
+  void index_policy(const topic_name& name, const topic_config& topic);
   wall_time_ms created_at(const topic_name& topic) const; ///< 0: unknown
   bool merge_one(const group_progress& theirs, bool is_newer, const log_past& past);
 
   topics_document topics_;
+  std::set<topic_name> with_policy_; ///< the topics that are compacted or have their own retention
   groups_document groups_;
   data_version offsets_version_;
   std::string offsets_others_;
@@ -170,6 +179,9 @@ private:
   shared_settings settings_;
   log_expiry expiry_; ///< in no file
   cut_table cuts_;    ///< likewise
+  progress_index index_;
+  /// Retention deletes by `index_`, so whatever adds, changes or removes a group must note it here.
+  std::set<group_name> unindexed_;
 };
 
 } // namespace cafmq

@@ -100,9 +100,12 @@ bool metadata_tables::apply_one(const topic_changes& changes) {
     expiry_.former_retentions.erase(topic);
     cuts_.forget(topic);
   };
-  for (const auto& topic : changes.removed)
+  for (const auto& topic : changes.removed) {
     drop_offsets(topic);
+    with_policy_.erase(topic);
+  }
   for (const auto& topic : changes.changed) {
+    index_policy(topic.topic, topic);
     if (is_other_topic(created_at(topic.topic), topic.created)) drop_offsets(topic.topic);
     // The offsets of a recovered topic must be saved with its new time of creation.
     has_offsets_to_save_ |= has_unlisted_offsets_ && !topics_.topics.contains(topic.topic);
@@ -119,12 +122,15 @@ bool metadata_tables::apply_one(const topic_changes& changes) {
 bool metadata_tables::apply_one(const group_changes& changes) {
   for (const auto& group : changes.removed)
     has_offsets_to_save_ |= forget_group(group);
+  for (const auto& [group, settings] : changes.changed)
+    unindexed_.insert(group);
   change(groups_, changes);
   return true;
 }
 
 bool metadata_tables::apply_one(const pop_changes& changes) {
   if (changes.changed.empty() && changes.removed.empty()) return false;
+  unindexed_.insert(changes.group);
   auto& queues = popped_[changes.group];
   std::erase_if(queues, [&](const pop_progress& one) {
     return std::ranges::binary_search(changes.removed, one.queue);

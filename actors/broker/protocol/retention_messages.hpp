@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/shared/progress_index.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
@@ -17,19 +18,21 @@ namespace cafmq {
 /// The commit log to the metadata store. Response: `retention_facts`, as they are stored.
 struct get_consumer_positions {
   log_position expires_before{}; ///< 0: no segment is about to be deleted
+  group_name resume_at{};        ///< set by the metadata store between its slices
 };
 
 /// Of the topics that have one of their own.
 using topic_retentions = std::map<topic_name, std::chrono::milliseconds>;
 
 struct retention_facts {
-  std::vector<group_progress> groups;
+  progress_index groups;
   topic_retentions topics;
   log_expiry expiry{}; ///< of the master
   std::set<topic_name> compacted{};
   std::string log_id{};
   bool is_leading = false; ///< so the tables have all that the log has
   std::vector<log_cut> cuts{};
+  std::set<topic_name> awaiting_key_copies{};
 };
 using position_source_handle = typed_handle<retention_facts(get_consumer_positions)>;
 

@@ -81,6 +81,35 @@ bool has_inherited_delays(commit_log_state& state) {
   });
 }
 
+/// The former positions hold the last reference to each group that has changed since.
+void replace_positions(commit_log_state& state, const consumer_positions& next) {
+  constexpr std::size_t groups_freed_max = 500;
+  auto former = std::make_shared<consumer_positions>(std::exchange(state.consumers, next));
+  if (former->group_count() > groups_freed_max) state.post_file_task([former] { *former = {}; });
+}
+
+/// Sends that have arrived go before the next slice.
+void continue_stall_search(commit_log_state& state) {
+  constexpr std::size_t queues_per_slice = 100;
+  if (!state.backlogs) return;
+  auto& store = state.store();
+  const auto time = state.parts.clock();
+  if (!state.is_copy
+      && !state.backlogs->advance(*store.contents(), state.consumers, store.jumps(), time,
+                                  queues_per_slice)) {
+    if (!state.ending)
+      state.self->send(state.self, posted_task{[&state] { continue_stall_search(state); }});
+    return;
+  }
+  const auto next_timer = state.parts.counters ? state.parts.counters->next_timer.load() : 0;
+  auto found = store.stalls(state.consumers, time, next_timer);
+  if (!state.is_copy)
+    found.insert(found.end(), state.backlogs->found().begin(), state.backlogs->found().end());
+  state.backlogs.reset();
+  for (const auto& begun : state.alerts.set_stalls(std::move(found)))
+    log::warn("messages-stalled", begun.sentence);
+}
+
 } // namespace
 
 /// A master that may work alone cannot wait for a second clock.
@@ -113,10 +142,8 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
   const auto epoch = has_led ? store().view()->log_epoch() : -1;
   make_request(self, position_source, caf::infinite, positions_query())
     .then(
-      [=, this, time = confirmed_time(), end = store().end()](retention_facts& facts) {
-        const auto positions =
-          std::make_shared<consumer_positions>(std::move(facts.groups), std::move(facts.topics),
-                                               facts.expiry, std::move(facts.compacted));
+      [=, this, time = confirmed_time(), end = store().end()](const retention_facts& facts) {
+        const auto positions = std::make_shared<consumer_positions>(consumer_positions::of(facts));
         master_expiry = facts.expiry;
         if (!ending) store().note_lossy_cuts(facts.cuts);
         if (parts.tier && time && facts.is_leading && epoch == store().view()->log_epoch()
@@ -124,7 +151,7 @@ void commit_log_state::request_facts(const std::function<void(const caf::error&)
           tier_facts = std::make_shared<tier_policy>(
             tier_policy{*positions, config, store().jumps(), *time, end, facts.log_id});
         await_confirmed_log(*this, [=, this](const caf::error& why) {
-          if (!why) consumers = *positions;
+          if (!why) replace_positions(*this, *positions);
           then(why);
         });
         if (!parts.tier) return;
@@ -303,9 +330,9 @@ std::vector<store_alert> commit_log_state::all_alerts() {
 }
 
 void commit_log_state::search_stalls() {
-  const auto next_timer = parts.counters ? parts.counters->next_timer.load() : 0;
-  for (const auto& begun : alerts.set_stalls(store().stalls(consumers, parts.clock(), next_timer)))
-    log::warn("messages-stalled", begun.sentence);
+  if (backlogs && !is_copy) return;
+  backlogs = std::make_unique<backlog_search>();
+  continue_stall_search(*this);
 }
 
 } // namespace cafmq::writing

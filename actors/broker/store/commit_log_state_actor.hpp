@@ -23,6 +23,7 @@
 #include "actors/broker/store/sealer_actor.hpp"
 #include "actors/broker/store/slow_requests.hpp"
 #include "actors/broker/store/staged_copy.hpp"
+#include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/topic_deleter_actor.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/handles/replication.hpp"
@@ -137,6 +138,7 @@ struct commit_log_state {
   std::shared_ptr<const tier_policy> tier_facts;                          // of this master epoch
   std::pair<std::int64_t, log_position> tier_seen{-1, {}};
   alert_table alerts;
+  std::unique_ptr<backlog_search> backlogs; // null: no search is in progress
   staged_copy staged;
   wall_time_ms last_backup = 0;
 

@@ -1,5 +1,6 @@
 #include "actors/broker/store/store_contents.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <mutex>
 
@@ -82,11 +83,15 @@ std::vector<std::shared_ptr<stored_queue>> queue_table::of_topic(std::string_vie
   return result;
 }
 
-std::vector<std::shared_ptr<stored_queue>> queue_table::with_prefix(std::string_view prefix) const {
+std::vector<std::shared_ptr<stored_queue>> queue_table::with_prefix(std::string_view prefix,
+                                                                    const local_queue& from,
+                                                                    std::size_t count_max) const {
   const std::shared_lock lock{mutex_};
   std::vector<std::shared_ptr<stored_queue>> result;
-  for (auto i = queues_.lower_bound(by_name::view{prefix, 0});
-       i != queues_.end() && i->first.first.starts_with(prefix); ++i)
+  const auto first =
+    std::max(by_name::view{prefix, 0}, by_name::view{from.topic.value, from.id.value});
+  for (auto i = queues_.lower_bound(first);
+       i != queues_.end() && result.size() < count_max && i->first.first.starts_with(prefix); ++i)
     result.push_back(i->second);
   return result;
 }

@@ -66,7 +66,9 @@ public:
   std::shared_ptr<stored_queue> find_or_add(std::string_view topic, queue_id queue);
   std::vector<std::shared_ptr<stored_queue>> all() const;
   std::vector<std::shared_ptr<stored_queue>> of_topic(std::string_view topic) const;
-  std::vector<std::shared_ptr<stored_queue>> with_prefix(std::string_view prefix) const;
+  /// The first `count_max` of them that are not before `from`.
+  std::vector<std::shared_ptr<stored_queue>>
+  with_prefix(std::string_view prefix, const local_queue& from, std::size_t count_max) const;
   /// For the writer: the queues that were added, changed or removed since the last call.
   std::set<local_queue> take_changed();
   /// For the writer: it grows when a queue is added.

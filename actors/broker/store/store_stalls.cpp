@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <utility>
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "messages/duration_text.hpp"
@@ -117,11 +118,26 @@ std::vector<store_alert> find_stalls(const store_contents& contents,
     search.add({store_alert::overdue_timers, 1,
                 "timed messages are overdue by " + duration_text(now - next_timer)
                   + "; check that the broker accepts messages"});
-  for (const auto prefix : std::array<std::string_view, 3>{dead_letter_topic_prefix,
-                                                           retry_topic_prefix, schedule_topic})
-    for (const auto& queue : contents.queues.with_prefix(prefix))
-      search.look_at(*queue);
+  for (const auto& queue : contents.queues.of_topic(schedule_topic))
+    search.look_at(*queue);
   return search.take();
+}
+
+bool backlog_search::advance(const store_contents& contents, const consumer_positions& consumers,
+                             const clock_jumps& clock, wall_time_ms now, std::size_t budget) {
+  constexpr std::array<std::string_view, 2> prefixes{dead_letter_topic_prefix, retry_topic_prefix};
+  static_assert(prefixes[0] < prefixes[1]);
+  stall_search search{contents, consumers, clock, now};
+  for (auto& alert : found_)
+    search.add(std::move(alert));
+  for (const auto prefix : prefixes)
+    for (const auto& queue : contents.queues.with_prefix(prefix, next_, budget)) {
+      search.look_at(*queue);
+      next_ = {queue->name.topic, {queue->name.id.value + 1}};
+      --budget;
+    }
+  found_ = search.take();
+  return budget > 0;
 }
 
 std::vector<store_alert> find_unread(const consumer_positions& consumers, const local_queue& queue,

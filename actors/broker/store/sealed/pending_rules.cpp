@@ -44,6 +44,22 @@ pending_rule either(const std::optional<pending_rule>& one, const pending_rule& 
           }};
 }
 
+queue_offset committed_by(const group_progress& group, const local_queue& queue) {
+  const auto position = std::ranges::find(group.offsets, queue, &queue_position::queue);
+  return position == group.offsets.end() ? queue_offset{} : position->offset;
+}
+
+/// With the committed offset of each group.
+std::vector<std::pair<const pop_progress*, queue_offset>>
+pops_in_queue(const progress_index& groups, const local_queue& queue) {
+  std::vector<std::pair<const pop_progress*, queue_offset>> result;
+  for (const auto* group : groups.poppers_of(queue.topic))
+    for (auto at = std::ranges::lower_bound(group->popped, queue, {}, &pop_progress::queue);
+         at != group->popped.end() && at->queue == queue; ++at)
+      result.emplace_back(&*at, committed_by(*group, queue));
+  return result;
+}
+
 } // namespace
 
 bool may_be_tiered(const topic_name& topic) { return !outlives_segments(topic); }
@@ -52,31 +68,22 @@ consumer_positions::consumer_positions(std::vector<group_progress> groups, topic
                                        log_expiry expiry, std::set<topic_name> compacted)
     : is_known_(true), topics_(std::move(topics)), expiry_(std::move(expiry)),
       compacted_(std::move(compacted)) {
-  if (!std::ranges::is_sorted(groups, {}, &group_progress::group))
-    std::ranges::sort(groups, {}, &group_progress::group);
-  groups_->all = std::move(groups);
-  for (const auto& group : groups_->all)
-    for (const auto& progress : group.popped) {
-      const auto from = committed(group.group.value, progress.queue).value_or(queue_offset{});
-      for (const auto* some : {&progress.open, &progress.ahead.open})
-        for (const auto& one : *some)
-          if (one.offset >= from) popped_[progress.queue].insert(one.offset);
-      if (progress.unsaved_epoch != 0)
-        unsaved_[progress.queue].push_back(
-          {progress.unsaved_epoch,
-           {std::max(from, progress.next), progress.next + unsaved_pops_max}});
-    }
+  for (auto& group : groups)
+    groups_.set(std::move(group));
+}
+
+consumer_positions consumer_positions::of(const retention_facts& facts) {
+  consumer_positions result{{}, facts.topics, facts.expiry, facts.compacted};
+  result.groups_ = facts.groups;
+  result.awaiting_key_copies_ = facts.awaiting_key_copies;
+  return result;
 }
 
 std::optional<queue_offset> consumer_positions::committed(std::string_view group,
                                                           const local_queue& queue) const {
   if (!is_known_) return queue_offset{};
-  const auto found = std::ranges::lower_bound(groups(), group, {}, [](const group_progress& one) {
-    return std::string_view{one.group.value};
-  });
-  if (found == groups().end() || found->group.value != group) return std::nullopt;
-  const auto position = std::ranges::find(found->offsets, queue, &queue_position::queue);
-  return position == found->offsets.end() ? queue_offset{} : position->offset;
+  const auto* found = groups_.find(group);
+  return found != nullptr ? std::optional{committed_by(*found, queue)} : std::nullopt;
 }
 
 std::optional<std::chrono::milliseconds>
@@ -93,33 +100,25 @@ std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
   return std::max(config.file_reserved_time, config.tiered_store_file_reserved_time);
 }
 
-std::span<const group_progress* const>
-consumer_positions::readers_of(const topic_name& topic) const {
-  std::call_once(groups_->indexed, [this] {
-    for (const auto& group : groups_->all)
-      for (const auto& position : group.offsets)
-        if (auto& readers = groups_->by_topic[position.queue.topic];
-            readers.empty() || readers.back() != &group)
-          readers.push_back(&group);
-  });
-  const auto found = groups_->by_topic.find(topic);
-  if (found == groups_->by_topic.end()) return {};
-  return found->second;
+std::vector<const group_progress*> consumer_positions::readers_of(const topic_name& topic) const {
+  auto result = groups_.readers_of(topic);
+  std::ranges::sort(result, {}, &group_progress::group);
+  return result;
 }
 
 bool consumer_positions::is_unread(const local_queue& queue, queue_offset offset) const {
-  return std::ranges::any_of(readers_of(queue.topic), [&](const group_progress* group) {
+  if (queue.id.value == 0 && awaiting_key_copies_.contains(queue.topic)) return true;
+  return std::ranges::any_of(groups_.readers_of(queue.topic), [&](const group_progress* group) {
     const auto found = std::ranges::lower_bound(group->offsets, queue, {}, &queue_position::queue);
     return found != group->offsets.end() && found->queue == queue && found->offset <= offset;
   });
 }
 
 bool consumer_positions::awaits_key_copies(const topic_name& topic) const {
-  return std::ranges::any_of(readers_of(topic), [&](const group_progress* group) {
-    return group->group.value == key_copy_group
-           && std::ranges::count(group->offsets, local_queue{topic, {0}}, &queue_position::queue)
-                > 0;
-  });
+  if (awaiting_key_copies_.contains(topic)) return true;
+  const auto* group = groups_.find(key_copy_group);
+  return group != nullptr
+         && std::ranges::count(group->offsets, local_queue{topic, {0}}, &queue_position::queue) > 0;
 }
 
 consumer_positions consumer_positions::at_master_expiry() const {
@@ -132,21 +131,27 @@ consumer_positions consumer_positions::at_master_expiry() const {
   return result;
 }
 
-const std::set<queue_offset>* consumer_positions::popped(const local_queue& queue) const {
-  const auto found = popped_.find(queue);
-  return found == popped_.end() ? nullptr : &found->second;
+std::shared_ptr<const std::set<queue_offset>>
+consumer_positions::popped(const local_queue& queue) const {
+  std::set<queue_offset> open;
+  for (const auto& [progress, from] : pops_in_queue(groups_, queue))
+    for (const auto* some : {&progress->open, &progress->ahead.open})
+      for (const auto& one : *some)
+        if (one.offset >= from) open.insert(one.offset);
+  return open.empty() ? nullptr : std::make_shared<std::set<queue_offset>>(std::move(open));
 }
 
 std::vector<consumer_positions::offset_range>
 consumer_positions::maybe_popped(const store_contents& contents, const local_queue& queue) const {
-  const auto found = unsaved_.find(queue);
-  if (found == unsaved_.end()) return {};
+  const auto pops = pops_in_queue(groups_, queue);
+  if (pops.empty()) return {};
   const auto stored = contents.queues.find(queue.topic.value, queue.id);
   const auto epochs = contents.epochs.all();
   if (!stored || epochs.empty()) return {};
   std::vector<offset_range> result;
-  for (auto [epoch, offsets] : found->second) {
-    if (epoch == epochs.back().number) continue;
+  for (const auto& [progress, from] : pops) {
+    if (progress->unsaved_epoch == 0 || progress->unsaved_epoch == epochs.back().number) continue;
+    offset_range offsets{std::max(from, progress->next), progress->next + unsaved_pops_max};
     if (const auto newer = stored->units.first_at_or_behind(epochs.back().start))
       offsets.end = std::min(offsets.end, *newer);
     if (offsets.begin < offsets.end) result.push_back(offsets);
@@ -156,15 +161,17 @@ consumer_positions::maybe_popped(const store_contents& contents, const local_que
 
 tier_pops consumer_positions::popped_from_tier(const store_contents& contents) const {
   tier_pops result{contents.sealed.tier.catalog()};
-  for (const auto& [queue, offsets] : popped_) {
-    const auto stored = contents.queues.find(queue.topic.value, queue.id);
-    if (!stored) continue;
-    const auto uploaded = contents.sealed.uploaded(*stored);
-    for (const auto offset : offsets)
-      if (uploaded.has(offset) && offset < stored->units.min()
-          && !read_record(contents, queue, offset))
-        result.open.emplace(queue, offset);
-  }
+  for (const auto topic : groups_.popped_topics())
+    for (const auto& stored : contents.queues.of_topic(topic)) {
+      const auto& queue = stored->name;
+      const auto offsets = popped(queue);
+      if (!offsets) continue;
+      const auto uploaded = contents.sealed.uploaded(*stored);
+      for (const auto offset : *offsets)
+        if (uploaded.has(offset) && offset < stored->units.min()
+            && !read_record(contents, queue, offset))
+          result.open.emplace(queue, offset);
+    }
   return result;
 }
 
@@ -179,7 +186,7 @@ const pending_rule* pending_rules::of(const local_queue& queue) {
         either(rule, {{}, [this, queue](queue_offset offset, const queue_unit& unit) {
                         return !has_plan(queue) || plans_->at(queue).keeps(offset, unit.position);
                       }});
-    if (const auto* popped = consumers_.popped(queue))
+    if (const auto popped = consumers_.popped(queue))
       rule = either(rule, {*popped->begin(), [popped](queue_offset offset, const queue_unit&) {
                              return popped->contains(offset);
                            }});

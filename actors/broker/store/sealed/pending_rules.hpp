@@ -4,10 +4,8 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
-#include <span>
 #include <vector>
 
 #include "actors/broker/protocol/retention_messages.hpp"
@@ -28,6 +26,7 @@ public:
   consumer_positions() = default;
   explicit consumer_positions(std::vector<group_progress> groups, topic_retentions topics = {},
                               log_expiry expiry = {}, std::set<topic_name> compacted = {});
+  static consumer_positions of(const retention_facts& facts);
 
   bool is_known() const { return is_known_; }
   /// nullopt: the topic has the broker's retention.
@@ -50,13 +49,13 @@ public:
   /// With the retentions that the master applied then.
   consumer_positions at_master_expiry() const;
 
-  const std::vector<group_progress>& groups() const { return groups_->all; }
+  std::size_t group_count() const { return groups_.size(); }
   /// The groups that have an offset in the topic, sorted by name.
-  std::span<const group_progress* const> readers_of(const topic_name& topic) const;
+  std::vector<const group_progress*> readers_of(const topic_name& topic) const;
   /// 0 if the group has no offset there; nullopt if it does not exist.
   std::optional<queue_offset> committed(std::string_view group, const local_queue& queue) const;
   /// The messages that a group has popped and not acknowledged; null if there are none.
-  const std::set<queue_offset>* popped(const local_queue& queue) const;
+  std::shared_ptr<const std::set<queue_offset>> popped(const local_queue& queue) const;
 
   /// A group's last pops before a crash or failover are among so many messages after its saved
   /// ones.
@@ -73,21 +72,9 @@ public:
   tier_pops popped_from_tier(const store_contents& contents) const;
 
 private:
-  /// Copies share it. Most rounds of retention need no index, so the first reader builds it.
-  struct group_index {
-    std::vector<group_progress> all; ///< sorted by name
-    std::once_flag indexed;
-    std::map<topic_name, std::vector<const group_progress*>> by_topic;
-  };
-
   bool is_known_ = false;
-  std::shared_ptr<group_index> groups_ = std::make_shared<group_index>();
-  std::map<local_queue, std::set<queue_offset>> popped_;
-  struct unsaved_range {
-    std::int64_t epoch = 0;
-    offset_range offsets;
-  };
-  std::map<local_queue, std::vector<unsaved_range>> unsaved_;
+  progress_index groups_;
+  std::set<topic_name> awaiting_key_copies_;
   topic_retentions topics_;
   log_expiry expiry_;
   std::set<topic_name> compacted_;

@@ -131,7 +131,7 @@ void move_start(const store_contents& contents, stored_queue& queue,
   }
   auto readable = has_own ? kept : queue_offset{};
   if (has_own) {
-    if (const auto* popped = consumers.popped(queue.name))
+    if (const auto popped = consumers.popped(queue.name))
       readable = std::min(readable, *popped->begin());
     for (const auto& range : consumers.maybe_popped(contents, queue.name))
       readable = std::min(readable, range.begin);

@@ -27,7 +27,7 @@ bool has_open_pop(const store_contents& contents, const consumer_positions& cons
   const auto needs_tier = [&](queue_offset offset) {
     return offset < before && queue.has(offset) && !read_record(contents, queue.queue, offset);
   };
-  const auto* popped = consumers.popped(queue.queue);
+  const auto popped = consumers.popped(queue.queue);
   return (popped != nullptr && std::ranges::any_of(*popped, needs_tier))
          || std::ranges::any_of(
            consumers.maybe_popped(contents, queue.queue), [&](const auto& range) {

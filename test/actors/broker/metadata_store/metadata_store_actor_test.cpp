@@ -1,3 +1,4 @@
+#include <caf/event_based_actor.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 #include "support/refusals.hpp"
@@ -93,6 +95,24 @@ struct fixture {
     return all;
   }
 };
+
+TEST_CASE_FIXTURE(fixture, "metadata_store: retention gets the changes made between its slices") {
+  const local_queue queue{{"orders"}, {0}};
+  for (int i = 0; i < 600; ++i)
+    system.send(store, save_offsets{{std::to_string(i) + "g"}, {{queue, {9}}}});
+  progress_index seen;
+  system.spawn([&](caf::event_based_actor* self) {
+    self
+      ->request(caf::actor_cast<position_source_handle>(store), caf::infinite,
+                get_consumer_positions{})
+      .then([&](const retention_facts& facts) { seen = facts.groups; });
+    self->send(store, save_offsets{{"0g"}, {{queue, {1}}}});
+    self->send(store, save_offsets{{"0added"}, {{queue, {0}}}});
+  });
+  system.advance(1ms);
+  REQUIRE(seen.size() == 601);
+  CHECK(seen.find("0g")->offsets.at(0).offset.value == 1);
+}
 
 TEST_CASE_FIXTURE(fixture, "M1 metadata_store: acknowledged topics and groups survive a crash") {
   CHECK(system.ask<metadata_saved>(store, one_topic()));

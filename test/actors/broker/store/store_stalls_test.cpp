@@ -17,6 +17,11 @@ struct stall_stage : retention_stage {
     std::vector<store_alert::type> result;
     for (const auto& one : store->stalls(consumer_positions{groups}, now, next_timer))
       result.push_back(one.kind);
+    backlog_search search;
+    REQUIRE(
+      search.advance(*store->contents(), consumer_positions{groups}, store->jumps(), now, 10));
+    for (const auto& one : search.found())
+      result.push_back(one.kind);
     return result;
   }
 };
@@ -51,6 +56,23 @@ TEST_CASE_FIXTURE(stall_stage, "D26: dead letters are announced a week before th
   CHECK(kinds() == std::vector{store_alert::expiring_dead_letters});
   commit("billing", "%DLQ%billing", 1);
   CHECK(kinds().empty());
+}
+
+TEST_CASE_FIXTURE(stall_stage, "D26: a search in slices counts each queue once") {
+  for (const std::string group : {"a", "b", "c"}) {
+    put("%DLQ%" + group, "dead");
+    put("%RETRY%" + group, "again");
+    commit(group, "%RETRY%" + group, 0);
+  }
+  now += 24 * day_ms;
+  backlog_search search;
+  int slices = 1;
+  while (!search.advance(*store->contents(), consumer_positions{groups}, store->jumps(), now, 2))
+    REQUIRE(++slices < 10);
+  CHECK(slices == 4);
+  REQUIRE(search.found().size() == 2);
+  for (const auto& one : search.found())
+    CHECK(one.messages == 3);
 }
 
 TEST_CASE("D26: a stall is reported once, and a drop is a problem for a day") {
