@@ -37,6 +37,14 @@ struct peer {
   bool has_responded = false; ///< in this round
 };
 
+/// It is computed again only when the definitions or the responding peers have changed.
+template <class Result>
+struct comparison {
+  /// By address; this broker's is empty.
+  std::map<std::string, decltype(broker_definitions::version)> versions;
+  Result result;
+};
+
 struct sync_state {
   static inline const char* name = "cluster_sync";
 
@@ -46,6 +54,8 @@ struct sync_state {
   std::map<std::string, peer> peers; ///< by address
   std::optional<sync_plan> former;   ///< nullopt: this is the master's first round
   std::set<broker_name> starting;    ///< whose groups are getting their offsets
+  comparison<sync_plan> plan;
+  comparison<std::map<std::string, std::vector<topic_config>>> added_later; ///< by address
   bool has_led = false;
   bool can_compare = false; ///< in this round: another master has responded, or none ever will
 };
@@ -94,6 +104,24 @@ sync_plan plan_of(const sync_state& state) {
   return plan_sync(state.own, masters, slaves);
 }
 
+std::map<std::string, std::vector<topic_config>> added_later_of(const sync_state& state) {
+  std::map<std::string, std::vector<topic_config>> result;
+  for (const auto& [address, one] : state.peers)
+    if (one.has_responded)
+      result[address] = topics_added_later(state.own.topics, one.definitions.topics);
+  return result;
+}
+
+template <class Result>
+const Result& updated(comparison<Result>& known, const sync_state& state,
+                      Result (*compute)(const sync_state&)) {
+  decltype(known.versions) versions{{"", state.own.version}};
+  for (const auto& [address, one] : state.peers)
+    if (one.has_responded) versions[address] = one.definitions.version;
+  if (versions != known.versions) known = {std::move(versions), compute(state)};
+  return known.result;
+}
+
 /// Goes on only at a master.
 void ask_own(pointer self, const std::function<void()>& then) {
   const auto wait = [=](const caf::error&) {
@@ -113,6 +141,7 @@ void ask_own(pointer self, const std::function<void()>& then) {
 /// It runs beside the rounds, so that a slow broker delays no change.
 void start_groups_of_peers(pointer self) {
   auto& state = self->state;
+  const auto& added_later = updated(state.added_later, state, added_later_of);
   for (const auto& [address, one] : state.peers) {
     const auto link = state.links.brokers.find(address);
     if (!one.has_responded || link == state.links.brokers.end()
@@ -123,7 +152,7 @@ void start_groups_of_peers(pointer self) {
                           {state.parts.config.broker_cluster_name},
                           one.broker,
                           link->second.handle,
-                          topics_added_later(state.own.topics, one.definitions.topics),
+                          added_later.at(address),
                           state.parts.metadata_store,
                           link->second.capabilities.has(capability::broadcasters)},
                          [self, other = one.broker] { self->state.starting.erase(other); });
@@ -131,7 +160,7 @@ void start_groups_of_peers(pointer self) {
 }
 
 void carry_out(pointer self) {
-  auto plan = plan_of(self->state);
+  auto plan = updated(self->state.plan, self->state, plan_of);
   const auto former = std::exchange(self->state.former, plan);
   const auto missed = plan.missed.size();
   std::size_t taken = 0;
