@@ -19,6 +19,8 @@ namespace {
 constexpr std::int64_t rounds_per_search = 6;
 /// Other replicas get this long to repair damaged records before these can expire.
 constexpr std::chrono::seconds repair_patience{60};
+/// Sends that have arrived go before the next slice.
+constexpr std::size_t queues_per_slice = 100;
 
 void tell_cleaned(const message_store::cleaned_log& cleaned, log_position begin, bool has_tier) {
   if (cleaned.carried > 0)
@@ -88,9 +90,16 @@ void replace_positions(commit_log_state& state, const consumer_positions& next) 
   if (former->group_count() > groups_freed_max) state.post_file_task([former] { *former = {}; });
 }
 
-/// Sends that have arrived go before the next slice.
+/// For a round that deletes no file.
+void continue_round(commit_log_state& state) {
+  state.close_burst();
+  if (!state.sealing || state.sealing->job) return;
+  if (state.ending || !state.store().continue_clean(state.consumers, queues_per_slice))
+    return state.finish_clean();
+  state.self->send(state.self, posted_task{[&state] { continue_round(state); }});
+}
+
 void continue_stall_search(commit_log_state& state) {
-  constexpr std::size_t queues_per_slice = 100;
   if (!state.backlogs) return;
   auto& store = state.store();
   const auto time = state.parts.clock();
@@ -244,8 +253,9 @@ void commit_log_state::clean() {
                                        decides ? std::nullopt : std::optional{master_expiry});
   sealing = std::make_unique<sealing_round>(
     sealing_round{job, time, store().end(), std::exchange(clean_waiters, {})});
-  if (job && !store().is_clean_urgent()) return run_sealing_if_synced();
-  if (job) store().run_clean();
+  if (!job) return continue_round(*this);
+  if (!store().is_clean_urgent()) return run_sealing_if_synced();
+  store().run_clean();
   finish_clean();
 }
 

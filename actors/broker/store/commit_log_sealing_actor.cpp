@@ -46,14 +46,14 @@ void commit_log_state::child_ended(const caf::down_msg& down) {
 /// `then` when the sealer has run the job, unless the round is over by then.
 void commit_log_state::run_on_sealer(file_task job, const std::function<void()>& then) {
   const auto done = [=, this, round = std::weak_ptr{sealing->job}](const auto&) {
-    if (sealing && sealing->job == round.lock()) then();
+    if (sealing && sealing->job && sealing->job == round.lock()) then();
   };
   make_request(self, running_sealer(), caf::infinite, run_job{std::move(job)}).then(done, done);
 }
 
 /// As `message_store::run_clean`, but the flusher syncs and the sealer runs the job.
 void commit_log_state::run_sealing_if_synced() {
-  if (!sealing || sealing->is_running || ending) return;
+  if (!sealing || !sealing->job || sealing->is_running || ending) return;
   if (store().synced_end() < sealing->log_end && !store().is_broken()) {
     close_burst();
     return flush(false);

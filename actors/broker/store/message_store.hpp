@@ -183,6 +183,9 @@ public:
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
   /// none, or sends depend on that room. `finish_clean` does it if nobody else has.
   file_task begin_removal(const consumer_positions& consumers);
+  /// In a round without a job: moves the starts of `budget` more queues. False: `finish_clean` is
+  /// next. A deletion of segments moves all starts in one step, so that none lies before the log.
+  bool continue_clean(const consumer_positions& consumers, std::size_t budget);
   caf::expected<void> finish_clean(const consumer_positions& consumers);
   /// With a tier, the segments from here on stay on the disk while that has room.
   void keep_local_from(log_position position) { kept_local_from_ = position; }
@@ -345,7 +348,8 @@ private:
   void apply_job(const sealing_job& job, const consumer_positions& consumers);
   caf::expected<void> finish_removal(file_removal& removal);
   caf::expected<void> remove_derived_files();
-  caf::expected<void> expire_derived(const consumer_positions& consumers, wall_time_ms now);
+  caf::expected<void> expire_derived(const consumer_positions& consumers);
+  caf::expected<void> expire_queues(const consumer_positions& consumers, std::size_t budget);
   void note_expired_dead_letters(const consumer_positions& consumers, const local_queue& queue,
                                  const carry_forward::offset_range& expired);
   void remove_unacknowledged(wall_time_ms now);
@@ -412,6 +416,8 @@ private:
     std::shared_ptr<file_removal> removal;
     retention_decision decision;
     wall_time_ms now = 0;
+    std::optional<std::vector<std::shared_ptr<stored_queue>>> queues; ///< whose starts may move
+    std::size_t visited = 0;
     bool has_job = false;
     bool repeats = false;
     caf::error problem; ///< why the job has not run, or has failed

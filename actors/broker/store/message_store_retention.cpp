@@ -199,6 +199,12 @@ file_task message_store::begin_removal(const consumer_positions& consumers) {
   return [removal = cleaning_.removal] { removal->run(); };
 }
 
+/// `finish_clean` repeats a queue that has failed, and reports the error.
+bool message_store::continue_clean(const consumer_positions& consumers, std::size_t budget) {
+  return cleaning_.now != 0 && !cleaning_.has_job && expire_queues(consumers, budget)
+         && cleaning_.queues && cleaning_.visited < cleaning_.queues->size();
+}
+
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
   if (cleaning_.now == 0) return caf::unit;
   begin_removal(consumers);
@@ -214,7 +220,7 @@ caf::expected<void> message_store::finish_clean(const consumer_positions& consum
                       && (cleaned_.segments < cleaning_.decision.segments_to_remove
                           || sealing_->review_from || cleaning_.repeats);
   // Even when nothing went now: a former round may have failed here.
-  if (auto expired = expire_derived(consumers, cleaning_.now); !expired) return expired;
+  if (auto expired = expire_derived(consumers); !expired) return expired;
   if (auto gone = remove_derived_files(); !gone && removed) removed = gone;
   // What went may have made room enough.
   const bool is_full =
@@ -331,10 +337,18 @@ caf::expected<void> message_store::remove_derived_files() {
   return std::exchange(outcome->problem, {});
 }
 
-caf::expected<void> message_store::expire_derived(const consumer_positions& consumers,
-                                                  wall_time_ms now) {
+caf::expected<void> message_store::expire_queues(const consumer_positions& consumers,
+                                                 std::size_t budget) {
+  const auto now = cleaning_.now;
   const auto retained = contents_->sealed.retained.snapshot();
-  for (const auto& queue : expiry_scope_.begin_round(*contents_, consumers, jumps_, now)) {
+  if (!cleaning_.queues)
+    cleaning_.queues = expiry_scope_.begin_round(*contents_, consumers, jumps_, now);
+  const auto& queues = *cleaning_.queues;
+  const bool is_resumed = cleaning_.visited > 0;
+  for (; cleaning_.visited < queues.size() && budget > 0; ++cleaning_.visited, --budget) {
+    const auto& queue = queues[cleaning_.visited];
+    if (is_resumed && contents_->queues.find(queue->name.topic.value, queue->name.id) != queue)
+      continue; // its topic was deleted
     const auto former = queue->units.min();
     const auto former_start = first_kept(*queue);
     move_start(*contents_, *queue, consumers, jumps_, now);
@@ -352,6 +366,14 @@ caf::expected<void> message_store::expire_derived(const consumer_positions& cons
         consumers, queue->name,
         {former, std::min(min, retained->first(queue->name).value_or(min))});
   }
+  return caf::unit;
+}
+
+caf::expected<void> message_store::expire_derived(const consumer_positions& consumers) {
+  auto moved = expire_queues(consumers, SIZE_MAX);
+  cleaning_.queues.reset();
+  cleaning_.visited = 0;
+  if (!moved) return moved;
   expiry_scope_.finish_round();
   if (contents_->light)
     if (auto expired = contents_->light->expire(); !expired) return expired;

@@ -142,8 +142,8 @@ struct store_contents {
   sealed_catalog sealed;
   /// Another replica has copied retained records since the writer last looked.
   mutable std::atomic<bool> was_retained_read{true};
-  /// False only if no queue has ever had an `expired_until`.
-  mutable std::atomic<bool> has_expired_units{false};
+  /// For the writer: it includes each queue that has an `expired_until`.
+  mutable std::set<local_queue> expiring_queues;
   queue_table queues;
   key_index index;
   deleted_topics deletions; ///< the writer's

@@ -137,7 +137,7 @@ void move_start(const store_contents& contents, stored_queue& queue,
       readable = std::min(readable, range.begin);
   }
   queue.expired_until = readable.value;
-  if (readable.value > 0) contents.has_expired_units = true;
+  if (readable.value > 0) contents.expiring_queues.insert(queue.name);
   queue.is_compacted = consumers.is_compacted(topic);
   if (queue.is_compacted) {
     kept =
@@ -150,9 +150,11 @@ void move_start(const store_contents& contents, stored_queue& queue,
 
 std::size_t mostly_expired_segments(const store_contents& contents) {
   std::vector<std::shared_ptr<stored_queue>> queues;
-  if (contents.has_expired_units) queues = contents.queues.all();
-  std::erase_if(queues,
-                [](const auto& one) { return one->expired_until <= one->units.min().value; });
+  std::erase_if(contents.expiring_queues, [&](const local_queue& name) {
+    const auto queue = contents.queues.find(name.topic.value, name.id);
+    if (queue && queue->expired_until > queue->units.min().value) queues.push_back(queue);
+    return !queue || queue->expired_until == 0;
+  });
   const auto& log = contents.log;
   if (log.segment_count() < 2 || (queues.empty() && contents.deletions.newest() <= log.begin()))
     return 0;

@@ -50,6 +50,33 @@ struct expiry_stage : retention_stage {
   }
 };
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a slice moves no more starts than its budget") {
+  const texts topics{"a", "b", "c", "d", "e"};
+  for (const auto& topic : topics) {
+    retentions[{topic}] = 1h;
+    put(topic, "old");
+  }
+  flush(true);
+  now += day_ms;
+  const auto moved = [&] {
+    return std::ranges::count_if(topics,
+                                 [&](const auto& one) { return bounds(one).min.value == 1; });
+  };
+  const consumer_positions positions{groups, retentions};
+  REQUIRE_FALSE(store->begin_clean(now, 4, positions, {}));
+  CHECK(store->continue_clean(positions, 2));
+  CHECK(moved() == 2);
+  put("e", "new");
+  CHECK(store->continue_clean(positions, 2));
+  CHECK(moved() == 4);
+  SUBCASE("to the end") { CHECK_FALSE(store->continue_clean(positions, 2)); }
+  SUBCASE("the round is cut short") {}
+  REQUIRE(store->finish_clean(positions));
+  CHECK(moved() == 5);
+  CHECK(store->cleaned().has_expired);
+  CHECK(all("e") == texts{"new"});
+}
+
 TEST_CASE_FIXTURE(expiry_stage,
                   "topic_expiry: a long retention does not keep other topics' bytes") {
   std::vector<send_receipt> sent;
