@@ -9,7 +9,7 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/request_actor.hpp"

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "actors/support/rate_meter.hpp"
 
 namespace cafmq {

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <set>
 
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 

@@ -10,7 +10,7 @@
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/shared/log_past.hpp"
 #include "actors/broker/shared/progress_index.hpp"
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"

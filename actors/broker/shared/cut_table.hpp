@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/message_carrier.hpp"
 

@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/figures.hpp"
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/topic_readers.hpp"
+#include "actors/broker/shared/topic_readers.hpp"
 
 namespace cafmq::topic_readers_test {
 
