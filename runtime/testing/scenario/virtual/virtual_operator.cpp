@@ -52,6 +52,14 @@ std::chrono::milliseconds longest_pop_of(const story& of) {
   return std::chrono::ceil<std::chrono::milliseconds>(longest);
 }
 
+/// Every consumer times out in a skip, and would repeat what it has not committed.
+bool may_have_pending_commits(const std::vector<event>& events, story_time now) {
+  constexpr auto commit_time = 6s; // consumers commit every 5 s by default
+  const auto last =
+    std::ranges::find(events.rbegin(), events.rend(), happening::consumed, &event::what);
+  return last != events.rend() && now < last->at + commit_time;
+}
+
 /// After this time every waiting message is due, also by clocks that were moved.
 std::chrono::milliseconds longest_wait_of(const story& of) {
   auto longest = longest_delay(of);
@@ -402,7 +410,8 @@ void virtual_performance::help_to_settle(settling& so_far) {
   // A timer that fires at the end of a skip meets a lapsed lease. Retries with a long backoff
   // succeed only between skips.
   if (so_far.skips == skips_max / 2 && now() < so_far.last_help + 70s) return;
-  if (!has_delayed || so_far.skips++ >= skips_max) return;
+  if (!has_delayed || may_have_pending_commits(events_, now()) || so_far.skips++ >= skips_max)
+    return;
   skip(longest_wait_of(story_));
   so_far.last_help = now();
   cluster_.system.advance(pause);
