@@ -60,6 +60,9 @@ std::string table_of(const cluster_report& report) {
   return table.render();
 }
 
+constexpr auto no_broker_text =
+  "no broker is registered; start one, or run cafmq doctor if some are running\n";
+
 /// What an operator has to do; empty: nothing.
 std::string advice_for(const cluster_report& report) {
   std::string text;
@@ -71,7 +74,7 @@ std::string advice_for(const cluster_report& report) {
 std::string text_of(const cluster_report& report) {
   if (report.brokers.empty() && report.missing.empty())
     return report.sites.empty()
-             ? "no broker is registered; start one\n\n" + name_server_drawing(report)
+             ? no_broker_text + ("\n" + name_server_drawing(report))
              : site_drawing(report) + name_server_drawing(report) + advice_for(report);
   auto text = replication_drawing(report, wall_time());
   if (!text.empty()) text += "\n";
@@ -126,8 +129,8 @@ std::string text_of(const cluster_report& report, std::map<std::string, traffic>
       {broker.broker.value, broker.address, "-", "", "-", "", missing_text(broker.missing_ms)});
   auto drawing = replication_drawing(report, wall_time());
   if (!drawing.empty()) drawing += "\n";
-  return drawing + (table.empty() ? "no broker is registered; start one\n" : table.render()) + "\n"
-         + site_drawing(report) + name_server_drawing(report) + advice_for(report)
+  return drawing + (table.empty() ? no_broker_text : table.render()) + "\n" + site_drawing(report)
+         + name_server_drawing(report) + advice_for(report)
          + "\nmessages per second; Ctrl-C exits\n";
 }
 
