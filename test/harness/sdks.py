@@ -68,5 +68,11 @@ def grpc_python() -> Path:
 
 def compile_java(folder: Path, jars: Path, *sources: Path) -> list[str]:
     """Returns the options of `java` that find the classes. The classes and the client's logs go to `folder`."""
-    run("javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-proc:none", "-d", folder / "classes", "-cp", f"{jars}/*", *sources)
+    folder.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=folder) as fresh:  # another suite may be loading the classes
+        run("javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-proc:none", "-d", fresh, "-cp", f"{jars}/*", *sources)
+        for file in list(Path(fresh).rglob("*.class")):
+            target = folder / "classes" / file.relative_to(fresh)
+            target.parent.mkdir(parents=True, exist_ok=True)
+            file.replace(target)
     return [f"-Duser.home={folder}", "-cp", f"{folder}/classes:{jars}/*"]
