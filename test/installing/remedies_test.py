@@ -408,7 +408,8 @@ def test_a_corrupt_record(site):
     site.run("produce fragile", text="a body to damage\nanother one\n")
     master, *slaves = site.roles()
     site.service("stop", *slaves)  # or else it is repaired before doctor can see it
-    with min(site.store(master).glob("commitlog/0*")).open("r+b") as segment:
+    file, = (one for one in site.store(master).glob("commitlog/0*") if b"a body to damage" in one.read_bytes())
+    with file.open("r+b") as segment:
         segment.seek(segment.read().index(b"a body to damage"))
         segment.write(b"garbage")
     site.names("store_problem")

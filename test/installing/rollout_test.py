@@ -165,7 +165,7 @@ def test_a_replaced_machine_and_a_rebuild_from_a_backup(site):
     site.on("mq4", "rm -r /etc/cafmq /var/lib/cafmq/*")
     site.on("mq4", "cafmq backup restore backup --config cluster/mq4/broker-a.json; chown -R cafmq: /var/lib/cafmq")
     site.install("mq4")
-    assert "their controllers have a leader" in site.cafmq("doctor -n mq4:9876", code=1)
+    assert "If the controllers have no leader" in site.cafmq("doctor -n mq4:9876", code=1)
     site.install("mq5", "mq6")
     site.await_master(3)
     assert site.cafmq("consume orders --group check --from first --count 1") == "kept\n"
