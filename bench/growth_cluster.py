@@ -82,8 +82,11 @@ class Cluster:
 
         wait_for(is_complete, "three replicas in sync", WAIT_SECONDS, 1)
 
+    def promote(self, host: str) -> None:
+        self.command("cluster", "promote", wire.BROKER, str(HOSTS.index(host) + 1))
+
     def switch_over(self) -> None:
-        self.command("cluster", "promote", wire.BROKER, str((HOSTS.index(self.master) + 1) % len(HOSTS) + 1))
+        self.promote(HOSTS[(HOSTS.index(self.master) + 1) % len(HOSTS)])
 
     def connect(self, port: int = BROKER_PORT) -> wire.Connection:
         """To the master's machine."""

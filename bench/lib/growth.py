@@ -3,6 +3,7 @@
 import collections
 import contextlib
 import pathlib
+import statistics
 
 FACTOR = 10
 TOLERANCE = 2.5  # larger tables are deeper, and miss the caches more often
@@ -27,6 +28,10 @@ def micros_since(before: Cost, pid: int, count: int = 1) -> Cost:
 def least(rounds: list[Cost]) -> Cost:
     """Periodic tasks only add to a round."""
     return {name: min(one.get(name, 0) for one in rounds) for name in rounds[-1]}
+
+
+def median(rounds: list[Cost]) -> Cost:
+    return {name: statistics.median(one.get(name, 0) for one in rounds) for name in rounds[-1]}
 
 
 def worst_thread(small: Cost, large: Cost, job_growth: int) -> tuple[str, bool]:
