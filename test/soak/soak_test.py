@@ -102,6 +102,7 @@ class Soak(Cluster):
         return self.await_master(len(REPLICAS))
 
     def start_clients(self, rate: float) -> None:
+        self.replayed_max = int(self.retention * rate / 4)  # half of what a topic retains
         self.command(f"topic create orders --type fifo --retention {self.retention}s")
         self.command(f"topic create events --retention {self.retention}s")
         self.command("group set fifo --fifo on --retries 1")
@@ -161,6 +162,13 @@ class Soak(Cluster):
         self.command(f"group delete {name} --yes")
         self.command(f"topic delete {name} --yes")
 
+    def replay(self) -> None:
+        """Other consumers rarely read the tier. Without this, a replica could start its tier threads and fill its cache late in the run."""
+        group = f"replay{self.changes.total()}"
+        count = min(len(numbers_in(self.folder / "events.sent")), self.replayed_max) or 1
+        assert len(self.command(f"consume events --group {group} --from first --count {count} --idle-exit 30").splitlines()) == count
+        self.command(f"group delete {group} --yes")
+
     def change_master(self) -> None:
         """Only the first replica is killed, so that the memory of the others is that of the whole run."""
         master = self.master()
@@ -172,7 +180,8 @@ class Soak(Cluster):
         self.nodes[f"broker-{master}"].start()
 
     def keep_changing(self, seconds: int) -> None:
-        changes = [self.change_lane] * 3 + [self.change_client] * 2 + [self.change_queues, self.change_topic_and_group, self.change_master]
+        changes = [self.change_lane] * 3 + [self.change_client] * 2
+        changes += [self.change_queues, self.change_topic_and_group, self.change_master, self.replay]
         begin = time.monotonic()
         while time.monotonic() < begin + seconds:
             self.random.shuffle(changes)
