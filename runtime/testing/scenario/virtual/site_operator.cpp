@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/virtual/site_operator.hpp"
 
 #include <caf/actor_cast.hpp>
+#include <utility>
 
 #include "actors/rules/site_move.hpp"
 
@@ -17,7 +18,7 @@ void site_operator::promote(bool is_standby_site, bool is_forced, std::function<
   }
   ended_ = std::move(ended);
   is_standby_site_ = is_standby_site;
-  is_forced_ = is_forced;
+  is_forced_ = renews_choice_ = is_forced;
   quiet_looks_ = 0;
   awaited_ = "no name server of the promoted site lists all broker names";
   look(++moves_);
@@ -51,14 +52,18 @@ void site_operator::give_orders(const std::vector<site_listing>& listings) {
   const auto sites = seen_from(is_standby_site_ ? "standby" : "first", merged(listings));
   const auto plan = plan_move(sites, is_forced_);
   if (plan.size() < broker_names(story_).size()) return;
+  const auto send = [this](const std::vector<broker_move::order>& orders) {
+    for (const auto& [address, order] : orders)
+      if (const auto process = address.substr(0, address.find(':'));
+          cluster_.runs(process) && !cluster_.is_frozen(process))
+        cluster_.system.request_then(cluster_.broker(process), order, [] {});
+  };
+  if (std::exchange(renews_choice_, false)) send(renewing_orders(sites));
   awaited_.clear();
   for (const auto& one : plan) {
     if (one.is != broker_move::state::done)
       awaited_ = one.broker.value + " has not moved: " + one.awaited;
-    for (const auto& [address, order] : one.orders)
-      if (const auto process = address.substr(0, address.find(':'));
-          cluster_.runs(process) && !cluster_.is_frozen(process))
-        cluster_.system.request_then(cluster_.broker(process), order, [] {});
+    send(one.orders);
   }
   // Name servers forget all reports when time is skipped.
   quiet_looks_ = awaited_.empty() ? quiet_looks_ + 1 : 0;

@@ -35,6 +35,7 @@ private:
   const story& story_;
   bool is_standby_site_ = false;
   bool is_forced_ = false;
+  bool renews_choice_ = false; ///< replicas that are active already have yet to record the force
   std::uint64_t moves_ = 0;
   std::size_t looks_ = 0;
   int quiet_looks_ = 0;
