@@ -415,7 +415,7 @@ caf::error late_error(const topic_name& topic, const topic_view* view, bool in_d
                                                + within + "; the message may or may not be stored");
   if (view != nullptr && view->problem != 0)
     return make_error(static_cast<errc>(view->problem), view->problem_sentence);
-  if (view != nullptr && !view->write_queues.empty())
+  if (view != nullptr && (!view->write_queues.empty() || !view->route.empty()))
     return make_error(errc::broker_not_exist, "no broker of topic " + topic.value
                                                 + " accepted the send" + within
                                                 + "; the message is not stored");

@@ -179,6 +179,13 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: every send ends at its deadline, with 
   now += 3s;
   sends.expire(now);
   CHECK(ends[4].code == errc::no_permission);
+  auto without_master = read_only;
+  without_master.route.push_back({{"a"}, 0, 1, permission::write});
+  sends.show(without_master, now);
+  send(1);
+  now += 3s;
+  sends.expire(now);
+  CHECK(ends[5].code == errc::broker_not_exist);
   CHECK(sends.idle());
 }
 
