@@ -36,10 +36,12 @@ void site_directory::fail(std::size_t index, const caf::error& why) {
 }
 
 void site_directory::ask(std::size_t index, const report_site& report) {
+  const auto requested = self_->clock().now();
   const auto take = [=, this](site_listing& listing) {
     auto& one = servers_[index];
     one.is_asked = false;
     one.listing = std::move(listing);
+    one.requested = requested;
     one.heard = self_->clock().now();
     one.failure.clear();
     on_site_response_();
@@ -140,6 +142,12 @@ bool site_directory::has_asked_all() const {
       return peer.is_own == one.is_own && peer.listing;
     });
   });
+}
+
+bool site_directory::has_asked_own_after(time_point time) const {
+  const auto is_newer = [&](const server& one) { return one.is_own && one.requested > time; };
+  const auto may_respond = [](const server& one) { return one.is_own && one.failure.empty(); };
+  return std::ranges::any_of(servers_, is_newer) || std::ranges::none_of(servers_, may_respond);
 }
 
 std::string site_directory::failure() const {

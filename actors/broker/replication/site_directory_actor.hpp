@@ -41,6 +41,8 @@ public:
   std::string ready_name_server() const;
   /// A name server of each site has responded, or all of that site have failed.
   bool has_asked_all() const;
+  /// An own name server has responded to a request that was sent after `time`, or all have failed.
+  bool has_asked_own_after(caf::actor_clock::time_point time) const;
   /// Why no name server of the other site responds; empty: one does, or none has failed yet.
   std::string failure() const;
 
@@ -55,6 +57,7 @@ private:
     bool is_asked = false;
     time_point next_dial{};
     std::optional<site_listing> listing{};
+    time_point requested{}; ///< of `listing`
     time_point heard{};
     std::string failure{}; ///< of the last attempt
   };
