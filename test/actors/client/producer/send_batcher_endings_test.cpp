@@ -4,8 +4,7 @@ namespace send_batcher_endings_test {
 
 using namespace cafmq;
 using namespace std::chrono_literals;
-using cafmq::test::batch, cafmq::test::bodies_of, cafmq::test::unique_key_in,
-  cafmq::test::ended_send;
+using cafmq::test::batch, cafmq::test::unique_key_in, cafmq::test::ended_send;
 using fixture = cafmq::test::batching_fixture;
 
 TEST_CASE_FIXTURE(fixture, "D13: a retry goes to another broker and keeps the unique key") {
