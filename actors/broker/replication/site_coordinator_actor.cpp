@@ -58,7 +58,6 @@ struct coordinator_state {
   time_point moving_until{};
   time_point keeps_role_until{};
   time_point forwards_until{};
-  std::optional<time_point> seems_outdated_since;
 };
 
 using inbox = extended_handle<duty_keeper_handle, void(keep_duty), site_replica(move_site)>;
@@ -332,19 +331,6 @@ void follow_master(pointer self, const site_view& sites) {
     forwarding.turn_off();
 }
 
-/// The other site's learners have a generation that this site's listing lacks. This site may have
-/// just begun it, so only a later listing shows that the replica is outdated.
-bool awaits_own_listing(coordinator_state& state, const site_step& step, time_point now) {
-  auto& since = state.seems_outdated_since;
-  if (!state.role.is_active || step.what != site_step::kind::adopt || step.role.is_active
-      || step.role.generation != state.role.generation) {
-    since.reset();
-    return false;
-  }
-  if (!since) since = now;
-  return !state.directory->has_asked_own_after(*since);
-}
-
 void decide(pointer self) {
   auto& state = self->state;
   if (state.is_changing) return;
@@ -357,7 +343,7 @@ void decide(pointer self) {
     state.config.has_other_site()
       ? next_step(own, sites, former && state.learner && state.learner->follows(former->address))
       : site_step{};
-  if (awaits_own_listing(state, step, now)) return;
+  if (state.directory->awaits_own_listing(own.role, step)) return;
   switch (step.what) {
     case site_step::kind::adopt: return adopt(self, step.role, ignore);
     case site_step::kind::hand_over: return hand_over_site(self, step.role.generation, ignore);

@@ -144,10 +144,17 @@ bool site_directory::has_asked_all() const {
   });
 }
 
-bool site_directory::has_asked_own_after(time_point time) const {
-  const auto is_newer = [&](const server& one) { return one.is_own && one.requested > time; };
+bool site_directory::awaits_own_listing(const site_role& role, const site_step& step) {
+  auto& since = seems_outdated_since_;
+  if (!role.is_active || step.what != site_step::kind::adopt || step.role.is_active
+      || step.role.generation != role.generation) {
+    since.reset();
+    return false;
+  }
+  if (!since) since = self_->clock().now();
+  const auto is_newer = [&](const server& one) { return one.is_own && one.requested > *since; };
   const auto may_respond = [](const server& one) { return one.is_own && one.failure.empty(); };
-  return std::ranges::any_of(servers_, is_newer) || std::ranges::none_of(servers_, may_respond);
+  return std::ranges::none_of(servers_, is_newer) && std::ranges::any_of(servers_, may_respond);
 }
 
 std::string site_directory::failure() const {

@@ -41,8 +41,10 @@ public:
   std::string ready_name_server() const;
   /// A name server of each site has responded, or all of that site have failed.
   bool has_asked_all() const;
-  /// An own name server has responded to a request that was sent after `time`, or all have failed.
-  bool has_asked_own_after(caf::actor_clock::time_point time) const;
+  /// Whether `step` must wait; call it for each step. The other site's learners can have a
+  /// generation that this site has just begun. So only an own listing that was requested afterwards
+  /// shows that a replica has missed a move. It does not wait for name servers that have failed.
+  bool awaits_own_listing(const site_role& role, const site_step& step);
   /// Why no name server of the other site responds; empty: one does, or none has failed yet.
   std::string failure() const;
 
@@ -68,6 +70,7 @@ private:
 
   caf::scheduled_actor* self_;
   std::vector<server> servers_;
+  std::optional<time_point> seems_outdated_since_;
   std::function<void()> on_site_response_;
 };
 
