@@ -112,6 +112,16 @@ class Sites(Cluster):
             return in_sync == [replicas] * len(self.brokers) and len(current) >= learners * len(self.brokers)
         wait_for(is_settled, f"site {site} is active", 90, 0.25)
 
+    def await_copies(self, active):
+        """A learner of each broker name has all that this site stored before the call."""
+        begin = time.monotonic()
+
+        def are_current():
+            passed = (time.monotonic() - begin) * 1_000
+            return set(self.brokers) == {one["learnerOf"] for one in self.show("-n", name_servers(active))
+                                         if "learnerOf" in one and 0 <= one["lagMs"] < passed - one["silentMs"]}
+        wait_for(are_current, "the learners have copied everything", interval=0.3)
+
     def add_shop(self):
         self.add_user(USER, "Topic:* Pub,Sub", "Group:* Sub")
 

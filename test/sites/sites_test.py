@@ -116,6 +116,7 @@ def one_learner(cluster):
             yield f"a learner's certificate is not refused for: {line}"
     for _ in range(10):  # each time from any name server of both sites
         cluster.cafmq("produce orders", text="copied\n")
+    cluster.await_copies("east")
     cluster.drop("east", "link-east")
     wait_for(lambda: "standby_behind" in cluster.run(f"doctor --json -n {name_servers('east')}", code=None).stdout,
              "doctor reports the cut")
