@@ -64,6 +64,9 @@ inline constexpr const char* order_topic_namespace = "ORDER_TOPIC_CONFIG";
 struct get_ordered_route {
   topic_name topic;
   std::string zone{}; ///< of a client in zone mode
+  /// For a client that keeps a route for 30 s, even if it has no master: during a change of master,
+  /// the response waits briefly for the new one.
+  bool awaits_master = false;
 };
 struct ordered_route {
   topic_route route;

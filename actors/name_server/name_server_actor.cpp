@@ -19,7 +19,6 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/names.hpp"
-#include "messages/remoting/name_server_bodies.hpp"
 
 namespace cafmq::name_server {
 
@@ -43,37 +42,6 @@ void release(pointer self, const caf::actor_addr& who) {
   if (is_known(self->state, who)) return;
   self->demonitor(who);
   self->state.capabilities.erase(who);
-}
-
-std::optional<std::string> order_config_of(const name_server_state& state,
-                                           const topic_name& topic) {
-  if (!state.follows_order_config) return std::nullopt;
-  return state.kv.table.find(order_topic_namespace, topic.value);
-}
-
-/// The route for native clients, which has no field for the order configuration.
-std::optional<topic_route> native_route(const name_server_state& state, const topic_name& topic) {
-  auto route = state.routes.find(topic);
-  if (const auto order = order_config_of(state, topic); route && order)
-    remoting::apply_order_config(*route, *order);
-  return route;
-}
-
-caf::error unserved(pointer self, const topic_name& topic) {
-  return make_error(errc::topic_not_exist,
-                    self->state.routes.why_unserved(topic, self->clock().now()));
-}
-
-caf::result<ordered_route> remoting_route(pointer self, const get_ordered_route& query) {
-  const auto& routes = self->state.routes;
-  auto route = routes.find(query.topic);
-  if (!route && !is_retry_topic(query.topic)) return unserved(self, query.topic);
-  auto found =
-    route
-      ? routes.for_zone({std::move(*route), order_config_of(self->state, query.topic)}, query.zone)
-      : routes.stand_in(query.zone);
-  found.route.brokers = list_client_addresses(self, {}).applied_to(std::move(found.route.brokers));
-  return found;
 }
 
 void publish(pointer self, const std::vector<topic_name>& changed) {
@@ -103,6 +71,7 @@ void forget_member(pointer self, const broker_key& member) {
   auto found = registrants.find(member);
   if (found == registrants.end()) return;
   auto address = found->second;
+  if (member.broker_id == 0) expect_master(self, member.broker);
   registrants.erase(found);
   release(self, address);
 }
@@ -117,6 +86,7 @@ void note_registrant(pointer self, const register_broker& broker, const caf::act
     if (sender && !is_known(state, sender)) self->monitor(sender);
     forget_member(self, key_of(broker));
     if (sender) state.registrants[key_of(broker)] = sender;
+    if (broker.broker_id == 0 && !state.queries.held.empty()) self->send(self, route_queries_due{});
     log::info("broker-registered", "broker ", broker.broker, " (id ",
               log::as{"brokerId", broker.broker_id}, ") registered from ",
               log::as{"address", broker.address}, " with ", broker.topics.size(), " topics");
@@ -407,6 +377,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
         one.deliver(await_registrations{});
     },
     [=](round_due) { run_round(self); },
+    [=](route_queries_due) { answer_held_queries(self); },
     [=](report_reach& report) { return take_report(self, std::move(report)); },
     [=](const get_name_server_status&) { return report_status(self); },
     [=](const get_site& query) {
@@ -457,7 +428,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       publish(self, {change.topic});
       return name_server_changed{};
     },
-    [=](const get_ordered_route& query) { return remoting_route(self, query); },
+    [=](const get_ordered_route& query) { return take_route_query(self, query); },
     [=](const change_kv_config& change) { return change_kv(self, change); },
     [=](const get_kv_namespace& query) {
       return kv_namespace{self->state.kv.table.entries(query.space)};

@@ -33,19 +33,21 @@ namespace cafmq::name_server {
 struct expire_silent {};
 struct end_startup {};
 struct round_due {};
+struct route_queries_due {};
 
 } // namespace cafmq::name_server
 
 CAFMQ_LOCAL_MESSAGE(cafmq::name_server::expire_silent)
 CAFMQ_LOCAL_MESSAGE(cafmq::name_server::end_startup)
 CAFMQ_LOCAL_MESSAGE(cafmq::name_server::round_due)
+CAFMQ_LOCAL_MESSAGE(cafmq::name_server::route_queries_due)
 
 namespace cafmq::name_server {
 
 using inbox =
   extended_handle<whole_name_server_handle, void(expire_silent), void(end_startup), void(round_due),
-                  await_registrations(await_registrations), writers_admitted(admit_writers),
-                  responsible_brokers(find_responsible_brokers),
+                  void(route_queries_due), await_registrations(await_registrations),
+                  writers_admitted(admit_writers), responsible_brokers(find_responsible_brokers),
                   responsible_brokers(find_registered_broker)>::
     extend_with<name_server_local_handle, readiness_source_handle>;
 
@@ -76,6 +78,17 @@ struct standby_state {
   bool is_probing = false;
 };
 
+struct route_query_state {
+  struct held_query {
+    get_ordered_route query;
+    route_table::time_point deadline;
+    caf::typed_response_promise<ordered_route> promise;
+  };
+
+  std::map<broker_name, route_table::time_point> master_deadlines; ///< after a master has left
+  std::vector<held_query> held;
+};
+
 /// Who sent what the machines keep: registrants and subscribers, all monitored.
 struct name_server_state {
   static inline const char* name = "name_server";
@@ -97,6 +110,7 @@ struct name_server_state {
   readiness_state readiness;
   site_table sites;
   standby_state standby;
+  route_query_state queries;
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;
@@ -112,6 +126,15 @@ void restore_cluster_record(pointer self);
 void save_cluster_record(pointer self);
 /// Of `name_server_site::record`. Pre: that can be saved.
 void change_record(pointer self, const change_kv_config& change, void (*warn)(const caf::error&));
+
+// route_queries_actor.cpp
+/// The route for native clients, which has no field for the order configuration.
+std::optional<topic_route> native_route(const name_server_state& state, const topic_name& topic);
+caf::error unserved(pointer self, const topic_name& topic);
+caf::result<ordered_route> take_route_query(pointer self, const get_ordered_route& query);
+/// The master has left, and another replica may be about to register in its place.
+void expect_master(pointer self, const broker_name& broker);
+void answer_held_queries(pointer self);
 
 // standby_actor.cpp
 void begin_site(pointer self, const name_server_config& config, name_server_site parts);

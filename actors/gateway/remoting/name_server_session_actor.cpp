@@ -400,6 +400,7 @@ void serve(pointer self, const command& request, const answer_slip& to) {
       if (const auto zone = fields.text_or(remoting::zone_name_field, {});
           fields.is_true(remoting::zone_mode_field) && zone.find_first_not_of(' ') != zone.npos)
         query.zone = zone;
+      query.awaits_master = !request.is_from_cafmq && self->state.parts.proxy_address.empty();
       if (fields.problem())
         return reply(self, to, {response_code::system_error, sentence(fields.problem())});
       close_unless_ready(self);
