@@ -24,18 +24,18 @@ public class NewGroups {
   }
 
   /** A consumer's start fails if the first TLS handshake of a cold JVM takes over 3 s. */
-  static void warmUp(String[] args) throws Exception {
+  static DefaultMQProducer warmUp(String[] args) throws Exception {
     DefaultMQProducer producer = new DefaultMQProducer("warm-up", new AclClientRPCHook(new SessionCredentials(args[1], args[2])));
     producer.setNamesrvAddr(args[0]);
     producer.setUseTLS(true);
     producer.setMqClientApiTimeout(30_000);
     producer.start();
     producer.fetchPublishMessageQueues(args[3]);
-    producer.shutdown();
+    return producer;
   }
 
   public static void main(String[] args) throws Exception {
-    warmUp(args);
+    warmUp(args).shutdown();
     DefaultMQPushConsumer orderly = consumer("orderly", args);
     orderly.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
       print("orderly", messages);

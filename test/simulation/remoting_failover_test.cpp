@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <doctest/doctest.h>
 #include <map>
 #include <optional>
@@ -96,9 +97,20 @@ struct replicated_cluster : simulation::simulated_cluster {
                text);
   }
 
-  std::int32_t pull(const connection& at, std::int64_t from) {
+  std::int32_t lock(const connection& at, const std::string& client, const std::string& group) {
+    return ask(at, request_code::lock_queues, {},
+               R"({"consumerGroup":")" + group + R"(","clientId":")" + client
+                 + R"(","mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})");
+  }
+
+  bool gets_lock(const connection& at, const std::string& client,
+                 const std::string& group = "billing") {
+    return success(at, lock(at, client, group)).find("orders") != std::string::npos;
+  }
+
+  std::int32_t pull(const connection& at, std::int64_t from, const std::string& group = "billing") {
     return ask(at, request_code::pull_message,
-               {{"consumerGroup", "billing"},
+               {{"consumerGroup", group},
                 {"topic", "orders"},
                 {"queueId", "0"},
                 {"queueOffset", std::to_string(from)},
@@ -262,12 +274,6 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: a consumer that has a conn
 
 TEST_CASE_FIXTURE(replicated_cluster, "former master: a lock that it has forwarded stays with the "
                                       "consumer when that connects to the new master") {
-  const auto gets_lock = [&](const connection& at, const std::string& client) {
-    const auto body = R"({"consumerGroup":"billing","clientId":")" + client
-                      + R"(","mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})";
-    return success(at, ask(at, request_code::lock_queues, {}, body)).find("orders")
-           != std::string::npos;
-  };
   const auto former = connect("a");
   success(former, ask(former, request_code::heart_beat, {}, consumer_heartbeat));
   promote(2);
@@ -284,6 +290,43 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: a lock that it has forward
   for (const auto& at : {former, next}) {
     CHECK(success(at, pull(at, 0)).find("first") != std::string::npos);
     CHECK(gets_lock(at, "c1"));
+  }
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "former master: an orderly consumer starts, in whichever "
+                                      "order its first requests reach the two replicas") {
+  promote(2);
+  system.advance(500ms);
+  const auto producer = connect("a-2");
+  success(producer, send(producer, "first"));
+  auto pause = 0ms;
+  SUBCASE("at once") {}
+  SUBCASE("one after another") { pause = 50ms; }
+  std::string order = "HLhlm"; // heartbeat, lock, member list; capitals go to the new master
+  for (bool is_new = true; is_new; is_new = std::ranges::next_permutation(order).found) {
+    CAPTURE(order); // also the group and the client id
+    const auto former = connect("a");
+    const auto next = connect("a-2");
+    const auto heartbeat = [&](const connection& at, int version) {
+      auto body = R"({"clientID":")" + order + R"(","consumerDataSet":[{"groupName":")";
+      body += order + R"(","messageModel":"CLUSTERING","subscriptionDataSet":[{"subVersion":)";
+      body += std::to_string(version) + R"(,"topic":"orders","subString":"*"}]}]})";
+      return ask(at, request_code::heart_beat, {}, body);
+    };
+    for (const char step : order) {
+      const auto& at = step < 'a' ? next : former;
+      if (step == 'h' || step == 'H') heartbeat(at, 1);
+      if (step == 'l' || step == 'L') lock(at, order, order);
+      if (step == 'm') ask(at, request_code::get_consumer_list, {{"consumerGroup", order}});
+      if (pause > 0ms) system.advance(pause);
+    }
+    system.advance(100ms);
+    for (const auto& at : {next, former}) // a rebalance changes the version
+      success(at, heartbeat(at, 2));
+    for (const auto& at : {former, next}) {
+      CHECK(gets_lock(at, order, order));
+      CHECK(await(at, pull(at, 0, order), 1s).body.find("first") != std::string::npos);
+    }
   }
 }
 

@@ -52,10 +52,15 @@ group_membership::join(const join_consumer_group& request, process sender, time_
     return make_error(errc::system_busy, "group " + request.group.value + " is full with "
                                            + std::to_string(members_.size()) + " members");
   join_outcome outcome;
+  const auto former = replaced_.find({sender, request.client});
+  const bool is_recognized = former != replaced_.end() && former->second;
   forget_replaced(request.client, sender);
+  if (is_new || is_rival) // the other connections were compared with the previous holder
+    for (auto& [who, since] : replaced_)
+      if (who.second == request.client) since.reset();
   if (is_rival) {
     outcome.replaced = known->second.sender;
-    outcome.is_reconnection = is_same_consumer(known->second, now_is);
+    outcome.is_reconnection = is_recognized || is_same_consumer(known->second, now_is);
     if (replaced_.size() >= members_max_) replaced_.erase(replaced_.begin()); // the oldest
     replaced_.try_emplace({*outcome.replaced, request.client});
   }
@@ -85,7 +90,9 @@ bool group_membership::may_replace(const client_id& client, const member& holder
   const auto former = replaced_.find({rival.sender, client});
   if (replaces_holder({rival.is_replayed, former != replaced_.end(), holder.is_replayed}))
     return true;
-  if (rival.is_replayed || !is_same_consumer(holder, rival)) return false;
+  // Once recognized, a consumer stays the same: a rebalance changes the versions, and the holder's
+  // connection may get no further heartbeat.
+  if (rival.is_replayed || !(former->second || is_same_consumer(holder, rival))) return false;
   if (!former->second) former->second = rival.last_heartbeat;
   return rival.last_heartbeat - *former->second >= return_time;
 }

@@ -156,6 +156,8 @@ bool progress_machine::lock(const group_member& sender, const std::vector<local_
   const auto who = direct_member(sender);
   if (is_on_standby(who)) return false;
   const bool chooses = is_choosing(who.client);
+  // A lock of a connection that has not joined would keep the member itself out of the queue.
+  if (chooses && membership_.members().at(who.client).sender != who.process) return false;
   if (!chooses) after_owner_change(owners_.keep_only(who, queues));
   bool waits = false;
   for (const auto& queue : queues) {

@@ -133,9 +133,9 @@ void take_heartbeat(session_pointer self, const command& request, const request_
     if (!is_permitted(self, to, joinings.emplace_back(joining_of(beat->client, consumer)))) return;
   if (const auto why = count_memberships(self, beat->client, beat->producers, joinings))
     return refuse(self, to, why);
-  forward_membership(self, request, to);
   if (session.client != beat->client) session.registered.reset();
   session.client = beat->client;
+  forward_membership(self, request, to); // with the id, by which the master finds its own session
   session.user = to.who;
   const auto open = answer_after(self, to, beat->producers.size() + joinings.size());
   session.has_unconfirmed_producers = to.is_repeated;

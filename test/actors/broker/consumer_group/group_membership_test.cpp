@@ -110,11 +110,19 @@ TEST_CASE("group_membership: a consumer returns to the connection that it keeps 
   CHECK(group.join(of_process(7), 2, start)->is_reconnection);
   CHECK_FALSE(group.join(of_process(7), 1, start + 5s));
   CHECK_FALSE(group.join(of_process(7), 1, start + 5'999ms));
-  CHECK(group.join(of_process(7), 1, start + 6s)->is_reconnection);
+  std::int64_t version = 7;
+  SUBCASE("with the same subscription") {}
+  SUBCASE("after a rebalance") { version = 9; }
+  const auto returned = group.join(of_process(version), 1, start + 6s);
+  REQUIRE(returned);
+  CHECK(returned->is_reconnection);
+  CHECK_FALSE(group.join(of_process(version), 2, start + 6s));
 
   CHECK_FALSE(group.join(of_process(8), 3, start + 6s)->is_reconnection);
   for (const auto later : {10s, 20s})
-    CHECK(code_of(group.join(of_process(7), 1, start + later).error()) == errc::already_member);
+    for (const group_membership::process sender : {1U, 2U})
+      CHECK(code_of(group.join(of_process(version), sender, start + later).error())
+            == errc::already_member);
 }
 
 TEST_CASE("group_membership: it remembers as many replaced members as it may have members") {
