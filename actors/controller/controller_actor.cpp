@@ -274,7 +274,8 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish, 
   if (master == state.members.end())
     return make_error(errc::broker_not_exist,
                       "the master of " + wish.broker.value
-                        + " cannot be reached; the controllers replace it automatically");
+                        + " cannot be reached; the controllers replace it automatically if enough "
+                          "in-sync replicas run. If they do not, run cafmq doctor");
   auto promise = self->make_response_promise<reign>();
   state.promotions.push_back(
     {wish, now.epoch, self->clock().now() + promotion_limit, promise, pins});

@@ -97,10 +97,21 @@ struct replicated_cluster : simulation::simulated_cluster {
                text);
   }
 
+  connection join(const std::string& node, const std::string& client) {
+    auto at = connect(node);
+    std::string heartbeat = consumer_heartbeat;
+    heartbeat.replace(heartbeat.find("c1"), 2, client);
+    success(at, ask(at, request_code::heart_beat, {}, heartbeat));
+    return at;
+  }
+
+  static std::string lock_body(const std::string& client, const std::string& group) {
+    return R"({"consumerGroup":")" + group + R"(","clientId":")" + client
+           + R"(","mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})";
+  }
+
   std::int32_t lock(const connection& at, const std::string& client, const std::string& group) {
-    return ask(at, request_code::lock_queues, {},
-               R"({"consumerGroup":")" + group + R"(","clientId":")" + client
-                 + R"(","mqSet":[{"topic":"orders","brokerName":"a","queueId":0}]})");
+    return ask(at, request_code::lock_queues, {}, lock_body(client, group));
   }
 
   bool gets_lock(const connection& at, const std::string& client,
@@ -281,10 +292,7 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: a lock that it has forward
   REQUIRE(gets_lock(former, "c1"));
   const auto next = connect("a-2");
   success(next, ask(next, request_code::heart_beat, {}, consumer_heartbeat));
-  const auto other = connect("a-2");
-  std::string other_heartbeat = consumer_heartbeat;
-  other_heartbeat.replace(other_heartbeat.find("c1"), 2, "c2");
-  success(other, ask(other, request_code::heart_beat, {}, other_heartbeat));
+  const auto other = join("a-2", "c2");
   CHECK_FALSE(gets_lock(other, "c2"));
   success(next, send(next, "first"));
   for (const auto& at : {former, next}) {
@@ -328,6 +336,44 @@ TEST_CASE_FIXTURE(replicated_cluster, "former master: an orderly consumer starts
       CHECK(await(at, pull(at, 0, order), 1s).body.find("first") != std::string::npos);
     }
   }
+}
+
+TEST_CASE_FIXTURE(replicated_cluster,
+                  "former master: an unlock does not overtake the last commit") {
+  const auto former = join("a", "c1");
+  success(former, send(former, "first"));
+  promote(2);
+  system.advance(500ms);
+  REQUIRE(gets_lock(former, "c1"));
+  success(former, pull(former, 0));
+  const auto other = join("a-2", "c2");
+  REQUIRE_FALSE(gets_lock(other, "c2"));
+  gateway::client_input both;
+  remoting::append_request(
+    both.frames, remoting::header_format::json, request_code::update_consumer_offset, ++last_opaque,
+    0, {{"consumerGroup", "billing"}, {"topic", "orders"}, {"queueId", "0"}, {"commitOffset", "1"}},
+    {});
+  remoting::append_request(both.frames, remoting::header_format::json, request_code::unlock_queues,
+                           ++last_opaque, 0, {}, lock_body("c1", "billing"));
+  system.send(former.session, std::move(both));
+  success(former, last_opaque);
+  CHECK(gets_lock(other, "c2"));
+  const auto found = system.await<committed_offsets>(
+    broker("a-2"), fetch_offsets{{"billing"}, {{{"orders"}, {0}}}}, 1s);
+  REQUIRE(found);
+  CHECK(found->positions.at(0).offset.value == 1);
+}
+
+TEST_CASE_FIXTURE(replicated_cluster,
+                  "new master: it lists the members that it has recently heard as a slave") {
+  const auto silent = join("a-2", "silent");
+  system.advance(40s);
+  const auto idle = join("a-2", "idle");
+  promote(2);
+  system.advance(500ms);
+  for (const auto& at : {silent, idle})
+    CHECK(success(at, ask(at, request_code::get_consumer_list, {{"consumerGroup", "billing"}}))
+          == remoting::members_body({{"idle"}}));
 }
 
 TEST_CASE_FIXTURE(replicated_cluster, "new master: a pull that overtakes its connection's first "

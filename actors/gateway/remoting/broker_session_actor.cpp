@@ -444,6 +444,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     [=](const take_reply& reply) { pass_reply(self, reply); },
     [=](const client_question& question) { return ask_client(self, question); },
     [=](const end_question& reminder) { end_client_question(self, reminder.opaque); },
+    [=](became_master) { join_at_new_master(self); },
     [=](end_forwarding) { end_idle_forwarder(self); },
   };
 }

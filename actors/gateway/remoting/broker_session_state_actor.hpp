@@ -30,6 +30,9 @@
 
 namespace cafmq::gateway {
 
+/// Official clients poll their routes, and send heartbeats, every 30 s.
+inline constexpr std::chrono::seconds route_poll_time{35};
+
 // Reminders to itself.
 struct send_output {}; ///< answers wait
 struct end_pull {      ///< it has waited for its queue
@@ -46,6 +49,7 @@ struct end_question { ///< the client has not answered
   std::int32_t opaque = 0;
 };
 struct end_forwarding {}; ///< the forwarder may be idle
+struct became_master {};  ///< the tunnel host to the sessions of consumers
 
 /// A tool asks a client, whose session passes it on. Answer: `client_reply`. Error:
 /// request_timeout.
@@ -70,6 +74,7 @@ CAFMQ_LOCAL_MESSAGE(cafmq::gateway::ask_for_pulls)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::leave_unused)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_question)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::end_forwarding)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::became_master)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_question)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::client_reply)
 
@@ -80,7 +85,7 @@ using broker_session_inbox =
                   void(ask_for_pulls), void(leave_unused), void(members_changed), void(group_moved),
                   void(queue_assignment), void(member_replaced), void(commit_wanted),
                   void(check_transactions), void(take_reply), void(end_question),
-                  client_reply(client_question), void(end_forwarding)>;
+                  client_reply(client_question), void(end_forwarding), void(became_master)>;
 
 /// The group's actor, as a member addresses it that chooses its queues.
 using choosing_group =
@@ -167,6 +172,8 @@ struct broker_session_state {
   std::optional<forwarding_state::time_point> heartbeat_due; ///< set by a pull that precedes it
   forwarder_handle forwarder;                                ///< null: nothing was forwarded lately
   forwarding_state::time_point last_forwarded{};
+  /// Of a client that sends its heartbeats and its unregistration to every replica.
+  std::optional<caf::actor_clock::time_point> last_direct_heartbeat;
   caf::actor_id direct_session = 0; ///< that this tunnel's session passes its input to
   bool is_forwarded = false;        ///< its own input comes from a former master
 };
@@ -279,6 +286,9 @@ void rejoin(
 void doubt_membership(session_pointer self, const group_name& group, std::chrono::seconds pause);
 /// The client has just sent a request, so this connection is its live one.
 void confirm_memberships(session_pointer self);
+/// A member that has no queue here sends no pull, and the others would share out its queues at
+/// other brokers until its next heartbeat.
+void join_at_new_master(session_pointer self);
 void list_members(session_pointer self, const command& request, const request_context& to);
 void find_committed(session_pointer self, const command& request, const request_context& to);
 void take_commit(session_pointer self, const command& request, const request_context& to);

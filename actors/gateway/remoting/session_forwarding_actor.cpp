@@ -68,9 +68,8 @@ bool forward_or_keep(session_pointer self, const command& request, answer_slip& 
   to.frame = std::make_shared<const std::vector<char>>(request.frame.begin(), request.frame.end());
   if (!shared->is_following) return false;
   session.groups.clear(); // their actors have ended
-  // A slave would not refuse these two. Sends must wait for their refusal to stay in order.
-  if (code != request_code::unlock_queues && code != request_code::query_assignment) return false;
-  return forward_to_master(self, to);
+  // A slave would not refuse it. All other requests wait for their refusal, to stay in order.
+  return code == request_code::query_assignment && forward_to_master(self, to);
 }
 
 /// Consumers send these to slaves too, so they start no forwarding, and are answered here.
@@ -105,6 +104,15 @@ void end_idle_forwarder(session_pointer self) {
 }
 
 // -- at the new master ----------------------------------------------------------------------------
+
+void join_at_new_master(session_pointer self) {
+  const auto& heard = self->state.last_direct_heartbeat;
+  if (!heard || self->clock().now() - *heard > route_poll_time) return;
+  for (auto& [group, member] : self->state.consumers) {
+    member.may_rejoin = true;
+    rejoin(self, group);
+  }
+}
 
 bool pass_between_sessions(session_pointer self, const client_input& input) {
   auto& session = self->state;

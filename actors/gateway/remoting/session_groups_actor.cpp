@@ -137,6 +137,7 @@ void take_heartbeat(session_pointer self, const command& request, const request_
   session.client = beat->client;
   forward_membership(self, request, to); // with the id, by which the master finds its own session
   session.user = to.who;
+  if (!to.via && !request.is_from_cafmq) session.last_direct_heartbeat = self->clock().now();
   const auto open = answer_after(self, to, beat->producers.size() + joinings.size());
   session.has_unconfirmed_producers = to.is_repeated;
   if (to.is_repeated) session.confirmation_due = self->clock().now();
@@ -359,7 +360,11 @@ void take_unlocks(session_pointer self, const command& request, const request_co
     return refuse(self, to, refused);
   for (const auto& queue : letter.queues)
     self->state.queues.forget(letter.group, queue);
-  answer(self, to, {});
+  if (!to.frame || !self->state.parts->forwarding->is_following) return answer(self, to, {});
+  // A slave ignores the notification, but refuses this empty commit. That forwards the request
+  // behind the consumer's last commit, which counts only while the consumer owns the queue.
+  ask_broker(self, to, commit_offsets{letter.group, letter.client, {}},
+             [=](const offsets_committed&) { answer(self, to, {}); });
 }
 
 void take_decision(session_pointer self, const command& request, const request_context& to) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/gateway/broker_terms.hpp"
+#include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/go_away.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/rules/client_cut_off.hpp"
@@ -43,8 +44,6 @@ namespace cafmq::gateway::tunnels {
 namespace {
 
 constexpr std::size_t tunnels_max = 100'000;
-/// Official clients poll their routes, and send heartbeats, every 30 s.
-constexpr std::chrono::seconds route_poll_time{35};
 constexpr std::chrono::seconds quiet_time{3};
 
 // -- one tunnel -----------------------------------------------------------------------------------
@@ -189,6 +188,15 @@ void close_tunnels(host_pointer self) {
     self->send(tunnel, close_tunnel{});
 }
 
+void notify_consumer_sessions(host_pointer self) {
+  std::vector<caf::actor_addr> sessions; // one that ends locks the registry
+  for (const auto& [client, one] : self->state.parts.clients->all())
+    if (!one.styles.empty()) sessions.push_back(one.session);
+  for (const auto& address : sessions)
+    if (const auto session = caf::actor_cast<broker_session_inbox>(address))
+      self->send(session, became_master{});
+}
+
 void take_role(host_pointer self, const role_changed& notification) {
   auto& host = self->state;
   const bool has_served = serves_groups(std::exchange(host.now, notification).role);
@@ -198,6 +206,7 @@ void take_role(host_pointer self, const role_changed& notification) {
   }
   if (host.parts.forwarding)
     host.parts.forwarding->is_following = notification.role == broker_duty::following;
+  if (!has_served && notification.role == broker_duty::leading) notify_consumer_sessions(self);
   for (const auto& [id, forwarder] : host.forwarders)
     self->send(forwarder, topic_route_changed{});
 }

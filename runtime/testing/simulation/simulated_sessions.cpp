@@ -11,17 +11,19 @@
 
 namespace cafmq::simulation {
 
+namespace {
+
 gateway::session_maker
-broker_sessions(caf::actor_system& system, const broker_handle& broker, const broker_config& config,
-                const wall_clock& clock,
-                const std::shared_ptr<gateway::forwarding_state>& forwarding) {
+sessions_sharing(caf::actor_system& system, const broker_handle& broker,
+                 const broker_config& config, const wall_clock& clock,
+                 const std::shared_ptr<gateway::forwarding_state>& forwarding,
+                 const std::shared_ptr<gateway::client_registry>& clients) {
   gateway::session_facts facts;
   facts.cluster = config.broker_cluster_name;
   facts.broker = config.broker_name;
   facts.claim_lifetime = config.rebalance_lock_max_live_time;
   facts.broker_address = 0x7F000001;
   facts.broker_port = config.listen_port;
-  const auto clients = std::make_shared<gateway::client_registry>();
   const auto count = std::make_shared<std::uint32_t>(0);
   return [=, &system](const gateway::client_connection& client,
                       const gateway::client_place& peer) mutable {
@@ -38,13 +40,24 @@ broker_sessions(caf::actor_system& system, const broker_handle& broker, const br
   };
 }
 
+} // namespace
+
+gateway::session_maker
+broker_sessions(caf::actor_system& system, const broker_handle& broker, const broker_config& config,
+                const wall_clock& clock,
+                const std::shared_ptr<gateway::forwarding_state>& forwarding) {
+  return sessions_sharing(system, broker, config, clock, forwarding,
+                          std::make_shared<gateway::client_registry>());
+}
+
 gateway::session_maker
 tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker,
                           const broker_config& config, const wall_clock& clock,
                           const connector_handle& connector, const std::string& address) {
   const auto forwarding =
     config.controller_addr.empty() ? nullptr : std::make_shared<gateway::forwarding_state>();
-  auto sessions = broker_sessions(system, broker, config, clock, forwarding);
+  const auto clients = std::make_shared<gateway::client_registry>();
+  auto sessions = sessions_sharing(system, broker, config, clock, forwarding, clients);
   gateway::spawn_tunnel_host(system,
                              {broker,
                               {config.broker_name},
@@ -52,7 +65,10 @@ tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker
                               connector,
                               {"node.tlsServerMode=PERMISSIVE", "node.tlsServerTrustCertPath="},
                               sessions,
-                              forwarding});
+                              forwarding,
+                              nullptr,
+                              std::make_shared<gateway::memory_budget>(),
+                              clients});
   return sessions;
 }
 
