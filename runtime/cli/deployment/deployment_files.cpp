@@ -95,6 +95,18 @@ resolvers dns
   hold timeout 1d
 )";
 
+/// The servers follow this text.
+std::string haproxy_listener(const std::string& name, int port, bool holds_connections) {
+  const auto head = name + "\n  bind " + at_port("", port) + "\n";
+  if (!holds_connections) return "\nlisten " + head;
+  const auto wait = "  tcp-request inspect-delay 1s\n  tcp-request content accept if { nbsrv("
+                    + name + ") gt 0 } or WAIT_END\n";
+  return "\n# No site is ready during a move, and a client that is refused backs off.\n"
+         "# A connection waits twice, because HAProxy notices a ready server only after a wait.\n"
+         "frontend "
+         + head + wait + "  default_backend " + name + "\nbackend " + name + "\n" + wait;
+}
+
 std::string haproxy_servers(const std::string& host, int port) {
   const auto address = " " + at_port(host, port);
   // Both ports have the same check, which costs a TLS handshake. Each server resolves a name
@@ -186,12 +198,7 @@ defaults
   if (!std::ranges::all_of(hosts, is_ipv4)) text += haproxy_resolvers;
   for (const auto& [name, port] :
        {std::pair{"cafmq-remoting", proxy_port}, std::pair{"cafmq-grpc", name_server_port}}) {
-    text += std::string{"\nlisten "} + name + "\n  bind " + at_port("", port) + "\n";
-    if (!layout.site.empty())
-      text +=
-        std::string{"  # No site is ready during a move, and a client that is refused backs off.\n"
-                    "  tcp-request inspect-delay 2s\n  tcp-request content accept if { nbsrv("}
-        + name + ") gt 0 } or WAIT_END\n";
+    text += haproxy_listener(name, port, !layout.site.empty());
     for (const auto& host : hosts)
       text += haproxy_servers(host, port);
   }
