@@ -90,15 +90,6 @@ void replace_positions(commit_log_state& state, const consumer_positions& next) 
   if (former->group_count() > groups_freed_max) state.post_file_task([former] { *former = {}; });
 }
 
-/// For a round that deletes no file.
-void continue_round(commit_log_state& state) {
-  state.close_burst();
-  if (!state.sealing || state.sealing->job) return;
-  if (state.ending || !state.store().continue_clean(state.consumers, queues_per_slice))
-    return state.finish_clean();
-  state.self->send(state.self, posted_task{[&state] { continue_round(state); }});
-}
-
 void continue_stall_search(commit_log_state& state) {
   if (!state.backlogs) return;
   auto& store = state.store();
@@ -253,10 +244,20 @@ void commit_log_state::clean() {
                                        decides ? std::nullopt : std::optional{master_expiry});
   sealing = std::make_unique<sealing_round>(
     sealing_round{job, time, store().end(), std::exchange(clean_waiters, {})});
-  if (!job) return continue_round(*this);
+  if (!job) return move_starts();
   if (!store().is_clean_urgent()) return run_sealing_if_synced();
   store().run_clean();
   finish_clean();
+}
+
+/// The last part of a round, in which the sealer has no work.
+void commit_log_state::move_starts() {
+  close_burst();
+  sealing->job = nullptr;
+  if (ending || !store().continue_clean(consumers, queues_per_slice)) return finish_clean();
+  self->send(self, posted_task{[this] {
+               if (sealing && !sealing->job) move_starts();
+             }});
 }
 
 void commit_log_state::finish_clean() {

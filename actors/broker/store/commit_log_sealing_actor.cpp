@@ -65,8 +65,8 @@ void commit_log_state::run_sealing_if_synced() {
 void commit_log_state::remove_expired() {
   close_burst();
   auto removal = store().begin_removal(consumers);
-  if (!removal || ending) return finish_clean();
-  run_on_sealer(std::move(removal), [this] { finish_clean(); });
+  if (!removal || ending) return move_starts();
+  run_on_sealer(std::move(removal), [this] { move_starts(); });
 }
 
 void commit_log_state::advance_tier() {

@@ -200,6 +200,7 @@ struct commit_log_state {
   void start_cleaning();
   void watch_clock();
   void clean();
+  void move_starts();
   void finish_clean();
   void continue_when_idle();
   caf::result<retention_done> clean_now(const run_retention& request);

@@ -89,6 +89,7 @@ public:
   /// open. Errors: as the function of this name.
   caf::expected<log_position> heal(log_position at, std::span<const std::uint8_t> records) {
     auto healed = cafmq::heal(*contents_, at, records);
+    if (at >= begin() && at < cleaning_.deleted_until) cleaning_.restart(); // it may lower a start
     find_messages_end();
     return healed;
   }
@@ -183,8 +184,9 @@ public:
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
   /// none, or sends depend on that room. `finish_clean` does it if nobody else has.
   file_task begin_removal(const consumer_positions& consumers);
-  /// In a round without a job: moves the starts of `budget` more queues. False: `finish_clean` is
-  /// next. A deletion of segments moves all starts in one step, so that none lies before the log.
+  /// After the job and the deletion, if there are any: moves the starts of `budget` more queues.
+  /// False: `finish_clean` is next. Deleted segments stay readable until then, so that no queue
+  /// starts before the log.
   bool continue_clean(const consumer_positions& consumers, std::size_t budget);
   caf::expected<void> finish_clean(const consumer_positions& consumers);
   /// With a tier, the segments from here on stay on the disk while that has room.
@@ -418,9 +420,15 @@ private:
     wall_time_ms now = 0;
     std::optional<std::vector<std::shared_ptr<stored_queue>>> queues; ///< whose starts may move
     std::size_t visited = 0;
+    log_position deleted_until; ///< the log begins here once all starts have moved
     bool has_job = false;
     bool repeats = false;
     caf::error problem; ///< why the job has not run, or has failed
+
+    void restart() {
+      queues.reset();
+      visited = 0;
+    }
   };
   cleaning cleaning_;
   expiry_scope expiry_scope_;

@@ -201,8 +201,14 @@ file_task message_store::begin_removal(const consumer_positions& consumers) {
 
 /// `finish_clean` repeats a queue that has failed, and reports the error.
 bool message_store::continue_clean(const consumer_positions& consumers, std::size_t budget) {
-  return cleaning_.now != 0 && !cleaning_.has_job && expire_queues(consumers, budget)
-         && cleaning_.queues && cleaning_.visited < cleaning_.queues->size();
+  if (cleaning_.now == 0 || cleaning_.job) return false;
+  if (const auto& removal = cleaning_.removal) {
+    if (!removal->has_run || needs_room()) return false; // open files still take room
+    if (removal->removed_segments > 0)
+      cleaning_.deleted_until = {contents_->log.first_of(removal->removed_segments)};
+  }
+  return expire_queues(consumers, budget) && cleaning_.queues
+         && cleaning_.visited < cleaning_.queues->size();
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
@@ -300,9 +306,9 @@ void message_store::find_starts(const consumer_positions& consumers, wall_time_m
   unreported_.clear();
   expiry_scope_ = {};
   for (const auto& queue : contents_->queues.all()) {
-    move_start(*contents_, *queue, former, former_clock, reported_at);
+    move_start(*contents_, *queue, begin(), former, former_clock, reported_at);
     const auto reported = first_kept(*queue);
-    move_start(*contents_, *queue, consumers, jumps_, now);
+    move_start(*contents_, *queue, begin(), consumers, jumps_, now);
     if (const auto start = first_kept(*queue); start > reported)
       for (auto& unread : find_unread(consumers, queue->name, reported, start))
         unreported_.push_back(std::move(unread));
@@ -340,9 +346,10 @@ caf::expected<void> message_store::remove_derived_files() {
 caf::expected<void> message_store::expire_queues(const consumer_positions& consumers,
                                                  std::size_t budget) {
   const auto now = cleaning_.now;
+  const auto log_begin = std::max(begin(), cleaning_.deleted_until);
   const auto retained = contents_->sealed.retained.snapshot();
   if (!cleaning_.queues)
-    cleaning_.queues = expiry_scope_.begin_round(*contents_, consumers, jumps_, now);
+    cleaning_.queues = expiry_scope_.begin_round(*contents_, log_begin, consumers, jumps_, now);
   const auto& queues = *cleaning_.queues;
   const bool is_resumed = cleaning_.visited > 0;
   for (; cleaning_.visited < queues.size() && budget > 0; ++cleaning_.visited, --budget) {
@@ -351,8 +358,8 @@ caf::expected<void> message_store::expire_queues(const consumer_positions& consu
       continue; // its topic was deleted
     const auto former = queue->units.min();
     const auto former_start = first_kept(*queue);
-    move_start(*contents_, *queue, consumers, jumps_, now);
-    if (auto expired = queue->units.expire(begin()); !expired) return expired;
+    move_start(*contents_, *queue, log_begin, consumers, jumps_, now);
+    if (auto expired = queue->units.expire(log_begin); !expired) return expired;
     if (const auto start = first_kept(*queue); start > former_start) {
       cleaned_.has_expired = true;
       for (auto& unread : find_unread(consumers, queue->name, former_start, start))
@@ -371,8 +378,7 @@ caf::expected<void> message_store::expire_queues(const consumer_positions& consu
 
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers) {
   auto moved = expire_queues(consumers, SIZE_MAX);
-  cleaning_.queues.reset();
-  cleaning_.visited = 0;
+  cleaning_.restart();
   if (!moved) return moved;
   expiry_scope_.finish_round();
   if (contents_->light)

@@ -20,8 +20,9 @@ wall_time_ms oldest_queue_end(const tier_catalog& catalog) {
 } // namespace
 
 std::vector<std::shared_ptr<stored_queue>>
-expiry_scope::begin_round(const store_contents& contents, const consumer_positions& consumers,
-                          const clock_jumps& clock, wall_time_ms now) {
+expiry_scope::begin_round(const store_contents& contents, log_position log_begin,
+                          const consumer_positions& consumers, const clock_jumps& clock,
+                          wall_time_ms now) {
   const auto former = std::exchange(last_, std::nullopt);
   const bool was_finished = std::exchange(is_finished_, false);
   auto aging = consumers.compacted();
@@ -38,13 +39,8 @@ expiry_scope::begin_round(const store_contents& contents, const consumer_positio
     for (const auto& one : catalog->queues)
       if (one.first < one.end && clock.has_expired(one.last_time, now, retention.count()))
         aging.insert(one.queue.topic);
-  last_ = inputs{contents.log.begin(),
-                 retention,
-                 contents.queues.additions(),
-                 std::move(aging),
-                 catalog,
-                 idle_since,
-                 lacks_tier_location(contents)};
+  last_ = inputs{log_begin, retention,  contents.queues.additions(),  std::move(aging),
+                 catalog,   idle_since, lacks_tier_location(contents)};
   if (!was_finished || last_ != former) return contents.queues.all();
   std::vector<std::shared_ptr<stored_queue>> result;
   for (const auto& topic : last_->aging)

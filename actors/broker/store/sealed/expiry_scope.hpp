@@ -16,10 +16,9 @@ namespace cafmq {
 class expiry_scope {
 public:
   /// Sorted by name. It returns all of them unless `finish_round` has followed the last call.
-  std::vector<std::shared_ptr<stored_queue>> begin_round(const store_contents& contents,
-                                                         const consumer_positions& consumers,
-                                                         const clock_jumps& clock,
-                                                         wall_time_ms now);
+  std::vector<std::shared_ptr<stored_queue>>
+  begin_round(const store_contents& contents, log_position log_begin,
+              const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
   void finish_round() { is_finished_ = true; }
 
 private:

@@ -13,10 +13,10 @@ namespace cafmq {
 namespace {
 
 /// Behind the units whose segments were just deleted.
-queue_offset first_in_log(const store_contents& contents, const stored_queue& queue) {
+queue_offset first_in_log(const stored_queue& queue, log_position log_begin) {
   const auto min = queue.units.min();
-  if (min == queue.units.max() || queue.units.min_position() >= contents.log.begin()) return min;
-  const auto found = queue.units.first_at_or_behind(contents.log.begin());
+  if (min == queue.units.max() || queue.units.min_position() >= log_begin) return min;
+  const auto found = queue.units.first_at_or_behind(log_begin);
   return found ? *found : min;
 }
 
@@ -84,12 +84,12 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
 
 /// With the broker's retention a message is readable until its segment goes, unless that was early.
 queue_offset usual_start(const store_contents& contents, const stored_queue& queue,
-                         const age_limit& limit, queue_offset log_min) {
+                         const age_limit& limit, queue_offset log_min, log_position log_begin) {
   auto kept = no_offset;
   if (const auto retained = contents.sealed.retained.snapshot(); retained->first(queue.name))
     retained->for_each(queue.name, first_younger(contents, queue, limit, log_min),
                        [&](const retained_record& one) {
-                         if (one.unit.position < contents.log.begin()) kept = one.offset;
+                         if (one.unit.position < log_begin) kept = one.offset;
                          return false;
                        });
   return kept;
@@ -109,7 +109,7 @@ queue_offset first_kept(const stored_queue& queue) {
   return uploaded.value < 0 ? queue.units.min() : std::min(uploaded, queue.units.min());
 }
 
-void move_start(const store_contents& contents, stored_queue& queue,
+void move_start(const store_contents& contents, stored_queue& queue, log_position log_begin,
                 const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now) {
   const auto& topic = queue.name.topic;
   if (outlives_segments(topic)) return;
@@ -117,9 +117,9 @@ void move_start(const store_contents& contents, stored_queue& queue,
   const age_limit limit{clock, now, consumers.retention(topic, contents.config)};
   const bool is_same_limit =
     queue.retention_ms.exchange(limit.retention.count()) == limit.retention.count();
-  const auto log_min = first_in_log(contents, queue);
+  const auto log_min = first_in_log(queue, log_begin);
   auto kept = has_own ? first_younger(contents, queue, limit, log_min)
-                      : usual_start(contents, queue, limit, log_min);
+                      : usual_start(contents, queue, limit, log_min, log_begin);
   if (const auto [catalog, uploaded] = contents.sealed.uploaded(queue);
       uploaded != nullptr && kept <= log_min) {
     if (kept == no_offset) kept = log_min;

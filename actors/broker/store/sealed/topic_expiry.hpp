@@ -26,8 +26,9 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
 /// Where a queue begins for consumers. Any thread may call it.
 queue_offset first_kept(const stored_queue& queue);
 
-/// Moves the start of a queue to where its retention has it now.
-void move_start(const store_contents& contents, stored_queue& queue,
+/// Moves the start of a queue to where its retention has it now. The segments before `log_begin`
+/// are deleted.
+void move_start(const store_contents& contents, stored_queue& queue, log_position log_begin,
                 const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
 
 /// How many of the oldest segments consist so largely of expired messages that it pays to retain

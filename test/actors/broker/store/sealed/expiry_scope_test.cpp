@@ -12,8 +12,8 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   expiry_scope scope;
   topic_retentions own;
   const auto visited = [&] {
-    const auto queues =
-      scope.begin_round(*store->contents(), consumer_positions{groups, own}, clock_jumps{}, now);
+    const auto queues = scope.begin_round(*store->contents(), store->begin(),
+                                          consumer_positions{groups, own}, clock_jumps{}, now);
     scope.finish_round();
     return queues.size();
   };
@@ -26,7 +26,7 @@ TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only
   CHECK(visited() == 2);
   CHECK(visited() == 1);
   own.clear();
-  scope.begin_round(*store->contents(), consumer_positions{groups}, clock_jumps{},
+  scope.begin_round(*store->contents(), store->begin(), consumer_positions{groups}, clock_jumps{},
                     now); // and fails
   CHECK(visited() == 2);
   CHECK(visited() == 0);

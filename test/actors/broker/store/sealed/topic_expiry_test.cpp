@@ -77,6 +77,61 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a slice moves no more starts than
   CHECK(all("e") == texts{"new"});
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a deletion of segments moves the starts in slices") {
+  const texts topics{"a", "audit", "b", "c"};
+  for (const auto& topic : topics)
+    put(topic, "old");
+  const auto old_end = store->end();
+  bool is_early = false;
+  texts usual; // what the topics with the broker's retention keep
+  const auto delete_files = [&] {
+    flood("metrics");
+    flush(true);
+    now += is_early ? day_ms : 4 * day_ms;
+    const consumer_positions positions{groups, retentions};
+    if (is_early) REQUIRE(store->clean(now, 4, positions));
+    REQUIRE(store->begin_clean(now, 4, positions, {}));
+    store->run_clean();
+    const auto removal = store->begin_removal(positions);
+    REQUIRE(removal);
+    removal();
+  };
+  bool crashes = false;
+  SUBCASE("by age") {}
+  SUBCASE("by age, with a crash") { crashes = true; }
+  SUBCASE("early") { is_early = true; }
+  SUBCASE("early, with a crash") { is_early = crashes = true; }
+  if (is_early) usual = {"old"};
+  delete_files();
+  const consumer_positions positions{groups, retentions};
+  const auto moved = [&] {
+    return std::ranges::count_if(topics, [&](const auto& one) {
+      return store->contents()->queues.find(one, {0})->units.min().value == 1;
+    });
+  };
+  REQUIRE(store->continue_clean(positions, 2));
+  CHECK(moved() == 2);
+  CHECK(store->begin().value == 0);
+  CHECK(all("a") == usual);
+  CHECK(all("audit") == texts{"old"});
+  CHECK(all("b") == texts{"old"});
+  for (const auto& topic : topics)
+    put(topic, "new");
+  flush(true);
+  if (crashes) {
+    reopen();
+  } else {
+    while (store->continue_clean(positions, 2)) {
+    }
+    CHECK(moved() == 4);
+    REQUIRE(store->finish_clean(positions));
+  }
+  CHECK(store->begin() >= old_end);
+  usual.emplace_back("new");
+  for (const auto& topic : topics)
+    CHECK(all(topic) == (topic == "audit" ? texts{"old", "new"} : usual));
+}
+
 TEST_CASE_FIXTURE(expiry_stage,
                   "topic_expiry: a long retention does not keep other topics' bytes") {
   std::vector<send_receipt> sent;
