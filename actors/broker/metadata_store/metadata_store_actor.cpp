@@ -112,10 +112,13 @@ caf::result<retention_facts> facts_for(pointer self, const get_consumer_position
   if (request.expires_before.value > 0) history.require_replay(request.expires_before);
   const auto respond = [=]() mutable {
     auto& tables = self->state.parts.tables;
-    promise.deliver(retention_facts{tables.progress_for_retention(), tables.retentions(),
-                                    tables.expiry(), tables.compacted_topics(), tables.log_id(),
-                                    self->state.parts.history.is_leading(), tables.cuts().cuts(),
-                                    tables.topics_awaiting_key_copies()});
+    auto& policies = self->state.policies;
+    if (topic_policies now{tables.retentions(), tables.compacted_topics()};
+        !policies || *policies != now)
+      policies = std::make_shared<const topic_policies>(std::move(now));
+    promise.deliver(retention_facts{tables.progress_for_retention(), policies, tables.expiry(),
+                                    tables.log_id(), self->state.parts.history.is_leading(),
+                                    tables.cuts().cuts(), tables.topics_awaiting_key_copies()});
   };
   append_due(self, respond);
   return promise;

@@ -63,6 +63,7 @@ struct metadata_store_state {
   std::optional<std::size_t> light_offsets;
   std::deque<check_broadcast_start> broadcast_starts; ///< in new topics
   wall_time_ms started_at = 0;
+  std::shared_ptr<const topic_policies> policies; ///< as retention got them last
 
   metadata_role role = metadata_role::following;
   metadata_listener_handle listener; ///< the broker; null until it has named the role

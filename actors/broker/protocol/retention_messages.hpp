@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -24,11 +25,19 @@ struct get_consumer_positions {
 /// Of the topics that have one of their own.
 using topic_retentions = std::map<topic_name, std::chrono::milliseconds>;
 
+/// The topics that do not simply follow the broker's retention.
+struct topic_policies {
+  topic_retentions retentions;
+  std::set<topic_name> compacted;
+
+  bool operator==(const topic_policies&) const = default;
+};
+
 struct retention_facts {
   progress_index groups;
-  topic_retentions topics;
+  /// The same object until a policy changes, so that the writer neither copies nor compares it.
+  std::shared_ptr<const topic_policies> topics;
   log_expiry expiry{}; ///< of the master
-  std::set<topic_name> compacted{};
   std::string log_id{};
   bool is_leading = false; ///< so the tables have all that the log has
   std::vector<log_cut> cuts{};

@@ -134,7 +134,7 @@ caf::result<log_extent> commit_log_state::lead(const lead_log& order) {
     if (auto saved = store().set_acknowledges_all(order.rule != copy_rule::all_copies); !saved)
       return saved;
     if (auto begun = store().lead(epoch); !begun) return begun;
-    if (consumers.is_known()) store().find_starts(consumers, retention_time());
+    if (consumers.is_known()) find_starts();
     is_copy = false;
     has_led = true;
     lacks_grants = false;

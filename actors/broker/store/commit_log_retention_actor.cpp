@@ -90,6 +90,16 @@ void replace_positions(commit_log_state& state, const consumer_positions& next) 
   if (former->group_count() > groups_freed_max) state.post_file_task([former] { *former = {}; });
 }
 
+void post_start_search(commit_log_state& state) {
+  state.self->send(state.self, posted_task{[&state] {
+                     if (state.ending) return;
+                     state.close_burst();
+                     state.store().continue_finding_starts(state.consumers, queues_per_slice);
+                     if (state.store().is_finding_starts()) return post_start_search(state);
+                     state.continue_when_idle();
+                   }});
+}
+
 void continue_stall_search(commit_log_state& state) {
   if (!state.backlogs) return;
   auto& store = state.store();
@@ -226,11 +236,17 @@ caf::result<retention_done> commit_log_state::clean_now(const run_retention& req
   return promise;
 }
 
+/// Until its slice, a queue of the new master begins where it began on the slave.
+void commit_log_state::find_starts() {
+  if (!store().is_finding_starts()) post_start_search(*this);
+  store().begin_finding_starts(consumers, retention_time());
+}
+
 void commit_log_state::clean() {
   if (position_source && !consumers.is_known()) return; // a topic may keep its messages longer
   follow_settings();
   close_burst(); // under load one is always open
-  is_clean_due = sealing || !log_changes.empty() || ending;
+  is_clean_due = sealing || !log_changes.empty() || ending || store().is_finding_starts();
   if (is_clean_due) return;
   watch_clock();
   keep_needed_segments();

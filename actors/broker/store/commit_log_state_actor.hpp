@@ -199,6 +199,7 @@ struct commit_log_state {
   void retention_tick();
   void start_cleaning();
   void watch_clock();
+  void find_starts();
   void clean();
   void move_starts();
   void finish_clean();

@@ -21,6 +21,7 @@
 #include "actors/broker/store/recovery/log_healing.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
+#include "actors/broker/store/sealed/early_deletion.hpp"
 #include "actors/broker/store/sealed/expiry_scope.hpp"
 #include "actors/broker/store/sealed/file_removal.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
@@ -89,7 +90,10 @@ public:
   /// open. Errors: as the function of this name.
   caf::expected<log_position> heal(log_position at, std::span<const std::uint8_t> records) {
     auto healed = cafmq::heal(*contents_, at, records);
-    if (at >= begin() && at < cleaning_.deleted_until) cleaning_.restart(); // it may lower a start
+    if (at >= begin() && at < cleaning_.deleted_until) { // it may lower a start that was moved
+      cleaning_.is_moving_starts = false;
+      expiry_scope_ = {};
+    }
     find_messages_end();
     return healed;
   }
@@ -182,7 +186,7 @@ public:
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
-  /// none, or sends depend on that room. `finish_clean` does it if nobody else has.
+  /// none, or sends depend on that room. The next part does it if nobody else has.
   file_task begin_removal(const consumer_positions& consumers);
   /// After the job and the deletion, if there are any: moves the starts of `budget` more queues.
   /// False: `finish_clean` is next. Deleted segments stay readable until then, so that no queue
@@ -198,6 +202,10 @@ public:
   /// Lets each queue begin where its topic's retention has it, for a store that begins to serve.
   /// The next `clean` of a master reports what has expired since a master last did.
   void find_starts(const consumer_positions& consumers, wall_time_ms now);
+  /// The same in slices, so that a new master serves meanwhile. `clean` must wait for the last one.
+  void begin_finding_starts(const consumer_positions& consumers, wall_time_ms now);
+  void continue_finding_starts(const consumer_positions& consumers, std::size_t budget);
+  bool is_finding_starts() const { return start_search_.has_value(); }
   struct cleaned_log {
     std::size_t segments = 0;  ///< that were deleted
     std::size_t unexpired = 0; ///< so many of them to make room
@@ -352,6 +360,9 @@ private:
   caf::expected<void> remove_derived_files();
   caf::expected<void> expire_derived(const consumer_positions& consumers);
   caf::expected<void> expire_queues(const consumer_positions& consumers, std::size_t budget);
+  /// Returns how many records it has read.
+  caf::expected<std::size_t> expire_queue(stored_queue& queue, log_position log_begin,
+                                          const consumer_positions& consumers);
   void note_expired_dead_letters(const consumer_positions& consumers, const local_queue& queue,
                                  const carry_forward::offset_range& expired);
   void remove_unacknowledged(wall_time_ms now);
@@ -418,20 +429,22 @@ private:
     std::shared_ptr<file_removal> removal;
     retention_decision decision;
     wall_time_ms now = 0;
-    std::optional<std::vector<std::shared_ptr<stored_queue>>> queues; ///< whose starts may move
-    std::size_t visited = 0;
     log_position deleted_until; ///< the log begins here once all starts have moved
+    bool is_moving_starts = false;
     bool has_job = false;
     bool repeats = false;
     caf::error problem; ///< why the job has not run, or has failed
-
-    void restart() {
-      queues.reset();
-      visited = 0;
-    }
   };
   cleaning cleaning_;
   expiry_scope expiry_scope_;
+  expired_bytes expired_;
+  struct start_search {
+    consumer_positions former; ///< as of the master's last round
+    clock_jumps former_clock;
+    wall_time_ms now = 0;
+    local_queue next{};
+  };
+  std::optional<start_search> start_search_;
   // As of the last `observe_clock`, and when retained records were last copied from or to here.
   std::chrono::steady_clock::time_point steady_now_, retained_read_at_;
   std::optional<std::chrono::steady_clock::time_point> retained_copied_at_;

@@ -35,6 +35,9 @@ void keep_from(retention_decision& decision, const segmented_log& log, log_posit
   decision.segments_to_remove = removable;
 }
 
+/// How much of a slice's budget a queue takes.
+std::size_t work_of(std::size_t reads) { return 1 + reads / 8; }
+
 /// What is left only takes room, until the next change.
 void report_leftover(const caf::expected<void>& removed) {
   if (!removed) log::error("clean-failed", sentence(removed.error()));
@@ -87,7 +90,7 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
   const bool may_expire_early =
     decision.unexpired == 0 && !(contents_->light && contents_->light->has_messages());
   if (const auto count =
-        std::min(is_short ? log.segment_count() - 1 : mostly_expired_segments(*contents_),
+        std::min(is_short ? log.segment_count() - 1 : mostly_expired_segments(*contents_, expired_),
                  static_cast<std::size_t>(config.delete_file_batch_max));
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
@@ -196,19 +199,21 @@ file_task message_store::begin_removal(const consumer_positions& consumers) {
   if (const auto job = std::exchange(cleaning_.job, nullptr); job && !cleaning_.problem)
     apply_job(*job, consumers);
   if (!cleaning_.removal || needs_room()) return nullptr;
-  return [removal = cleaning_.removal] { removal->run(); };
+  return [removal = cleaning_.removal] {
+    removal->run();
+    removal->prepare_queues();
+  };
 }
 
 /// `finish_clean` repeats a queue that has failed, and reports the error.
 bool message_store::continue_clean(const consumer_positions& consumers, std::size_t budget) {
   if (cleaning_.now == 0 || cleaning_.job) return false;
   if (const auto& removal = cleaning_.removal) {
-    if (!removal->has_run || needs_room()) return false; // open files still take room
+    if (!removal->has_run) removal->run();
     if (removal->removed_segments > 0)
       cleaning_.deleted_until = {contents_->log.first_of(removal->removed_segments)};
   }
-  return expire_queues(consumers, budget) && cleaning_.queues
-         && cleaning_.visited < cleaning_.queues->size();
+  return expire_queues(consumers, budget) && expiry_scope_.current(*contents_) != nullptr;
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
@@ -299,19 +304,33 @@ void message_store::note_expired_dead_letters(const consumer_positions& consumer
 }
 
 void message_store::find_starts(const consumer_positions& consumers, wall_time_ms now) {
+  begin_finding_starts(consumers, now);
+  continue_finding_starts(consumers, SIZE_MAX);
+}
+
+void message_store::begin_finding_starts(const consumer_positions& consumers, wall_time_ms now) {
   refresh_catalog();
-  const auto reported_at = consumers.master_expiry().time;
-  const auto former = consumers.at_master_expiry();
-  const auto former_clock = jumps_.as_of(reported_at);
   unreported_.clear();
   expiry_scope_ = {};
-  for (const auto& queue : contents_->queues.all()) {
-    move_start(*contents_, *queue, begin(), former, former_clock, reported_at);
-    const auto reported = first_kept(*queue);
-    move_start(*contents_, *queue, begin(), consumers, jumps_, now);
-    if (const auto start = first_kept(*queue); start > reported)
-      for (auto& unread : find_unread(consumers, queue->name, reported, start))
+  start_search_ = {consumers.at_master_expiry(), jumps_.as_of(consumers.master_expiry().time), now};
+}
+
+void message_store::continue_finding_starts(const consumer_positions& consumers,
+                                            std::size_t budget) {
+  for (std::size_t work = 0; start_search_ && work < budget;) {
+    auto& [former, former_clock, now, next] = *start_search_;
+    const auto found = contents_->queues.with_prefix("", next, 1);
+    if (found.empty()) return start_search_.reset();
+    auto& queue = *found.front();
+    next = {queue.name.topic, {queue.name.id.value + 1}};
+    auto reads =
+      move_start(*contents_, queue, begin(), former, former_clock, former.master_expiry().time);
+    const auto reported = first_kept(queue);
+    reads += move_start(*contents_, queue, begin(), consumers, jumps_, now);
+    if (const auto start = first_kept(queue); start > reported)
+      for (auto& unread : find_unread(consumers, queue.name, reported, start))
         unreported_.push_back(std::move(unread));
+    work += work_of(reads);
   }
 }
 
@@ -347,40 +366,47 @@ caf::expected<void> message_store::expire_queues(const consumer_positions& consu
                                                  std::size_t budget) {
   const auto now = cleaning_.now;
   const auto log_begin = std::max(begin(), cleaning_.deleted_until);
-  const auto retained = contents_->sealed.retained.snapshot();
-  if (!cleaning_.queues)
-    cleaning_.queues = expiry_scope_.begin_round(*contents_, log_begin, consumers, jumps_, now);
-  const auto& queues = *cleaning_.queues;
-  const bool is_resumed = cleaning_.visited > 0;
-  for (; cleaning_.visited < queues.size() && budget > 0; ++cleaning_.visited, --budget) {
-    const auto& queue = queues[cleaning_.visited];
-    if (is_resumed && contents_->queues.find(queue->name.topic.value, queue->name.id) != queue)
-      continue; // its topic was deleted
-    const auto former = queue->units.min();
-    const auto former_start = first_kept(*queue);
-    move_start(*contents_, *queue, log_begin, consumers, jumps_, now);
-    if (auto expired = queue->units.expire(log_begin); !expired) return expired;
-    if (const auto start = first_kept(*queue); start > former_start) {
-      cleaned_.has_expired = true;
-      for (auto& unread : find_unread(consumers, queue->name, former_start, start))
-        cleaned_.dropped.push_back(std::move(unread));
-    }
-    const auto min = queue->units.min();
-    if (min == former) continue;
-    is_manifest_due_ = true;
-    if (is_dead_letter_topic(queue->name.topic))
-      note_expired_dead_letters(
-        consumers, queue->name,
-        {former, std::min(min, retained->first(queue->name).value_or(min))});
+  if (!std::exchange(cleaning_.is_moving_starts, true)) {
+    expired_.begin_round(*contents_, log_begin);
+    expiry_scope_.begin_round(*contents_, log_begin, consumers, now);
+  }
+  for (std::size_t work = 0; work < budget;) {
+    const auto queue = expiry_scope_.current(*contents_);
+    if (!queue) break;
+    const auto reads = expire_queue(*queue, log_begin, consumers);
+    if (!reads) return reads.error();
+    expiry_scope_.advance(*contents_, *queue, consumers, jumps_, now);
+    work += work_of(*reads + expired_.update(*contents_, *queue));
   }
   return caf::unit;
 }
 
+caf::expected<std::size_t> message_store::expire_queue(stored_queue& queue, log_position log_begin,
+                                                       const consumer_positions& consumers) {
+  const auto former = queue.units.min();
+  const auto former_start = first_kept(queue);
+  const auto reads = move_start(*contents_, queue, log_begin, consumers, jumps_, cleaning_.now);
+  if (auto expired = queue.units.expire(log_begin); !expired) return expired.error();
+  if (const auto start = first_kept(queue); start > former_start) {
+    cleaned_.has_expired = true;
+    for (auto& unread : find_unread(consumers, queue.name, former_start, start))
+      cleaned_.dropped.push_back(std::move(unread));
+  }
+  const auto min = queue.units.min();
+  if (min == former) return reads;
+  is_manifest_due_ = true;
+  if (is_dead_letter_topic(queue.name.topic)) {
+    const auto retained = contents_->sealed.retained.snapshot()->first(queue.name);
+    note_expired_dead_letters(consumers, queue.name,
+                              {former, std::min(min, retained.value_or(min))});
+  }
+  return reads;
+}
+
 caf::expected<void> message_store::expire_derived(const consumer_positions& consumers) {
   auto moved = expire_queues(consumers, SIZE_MAX);
-  cleaning_.restart();
+  cleaning_.is_moving_starts = false;
   if (!moved) return moved;
-  expiry_scope_.finish_round();
   if (contents_->light)
     if (auto expired = contents_->light->expire(); !expired) return expired;
   // A copy hears of deletions before it has the last of their messages.

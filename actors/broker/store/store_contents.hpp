@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <caf/expected.hpp>
 #include <map>
@@ -47,6 +48,12 @@ struct stored_queue {
   std::atomic<std::int64_t> expired_until{0};  ///< `first_readable`, were it not compacted
   std::atomic<bool> is_compacted{false};
   std::atomic<std::int64_t> tier_first{-1}; ///< below 0: the tier has nothing of it
+
+  // For the writer, so that a round of retention reads nothing while the start stays.
+  std::array<std::pair<queue_offset, wall_time_ms>, 2> times_around_start{}; ///< time 0: unknown
+  std::int64_t times_epoch = 0;     ///< another log epoch may have other messages there
+  queue_offset counted_until;       ///< by `expired_bytes`
+  std::uint64_t counted_series = 0; ///< its series at that time
 };
 
 /// Where the queue's messages end, to tell whether they precede a deletion of its topic. A queue
@@ -142,8 +149,6 @@ struct store_contents {
   sealed_catalog sealed;
   /// Another replica has copied retained records since the writer last looked.
   mutable std::atomic<bool> was_retained_read{true};
-  /// For the writer: it includes each queue that has an `expired_until`.
-  mutable std::set<local_queue> expiring_queues;
   queue_table queues;
   key_index index;
   deleted_topics deletions; ///< the writer's

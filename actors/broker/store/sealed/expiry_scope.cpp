@@ -1,51 +1,62 @@
 #include "actors/broker/store/sealed/expiry_scope.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "actors/broker/store/tier/tier_location.hpp"
 
 namespace cafmq {
 
-namespace {
-
-wall_time_ms oldest_queue_end(const tier_catalog& catalog) {
-  wall_time_ms oldest = INT64_MAX;
-  for (const auto& one : catalog.queues)
-    if (one.first < one.end) oldest = std::min(oldest, one.last_time);
-  return oldest;
+void expiry_scope::begin_round(const store_contents& contents, log_position log_begin,
+                               const consumer_positions& consumers, wall_time_ms now) {
+  const inputs next{log_begin,
+                    consumers.retention({}, contents.config),
+                    contents.queues.additions(),
+                    consumers.policies(),
+                    contents.sealed.tier.catalog(),
+                    lacks_tier_location(contents)};
+  const auto retained = contents.sealed.retained.snapshot();
+  // Clock jumps and restores only delay an expiry in the tier.
+  const bool is_full = !is_finished_ || next != last_ || retained != retained_.lock()
+                       || tier_idle_since_ <= now - next.retention.count();
+  last_ = next;
+  retained_ = retained;
+  is_finished_ = false;
+  next_aging_ = 0;
+  if (!is_full) return;
+  next_name_.emplace();
+  aging_.clear();
+  tier_idle_since_ = INT64_MAX;
 }
 
-} // namespace
+std::shared_ptr<stored_queue> expiry_scope::current(const store_contents& contents) {
+  if (next_name_) {
+    if (const auto next = contents.queues.with_prefix("", *next_name_, 1); !next.empty())
+      return next.front();
+    next_name_.reset();
+    next_aging_ = aging_.size();
+  }
+  for (; next_aging_ < aging_.size(); ++next_aging_)
+    if (auto queue = contents.queues.find(aging_[next_aging_].topic.value, aging_[next_aging_].id))
+      return queue;
+  is_finished_ = true;
+  return nullptr;
+}
 
-std::vector<std::shared_ptr<stored_queue>>
-expiry_scope::begin_round(const store_contents& contents, log_position log_begin,
-                          const consumer_positions& consumers, const clock_jumps& clock,
-                          wall_time_ms now) {
-  const auto former = std::exchange(last_, std::nullopt);
-  const bool was_finished = std::exchange(is_finished_, false);
-  auto aging = consumers.compacted();
-  for (const auto& [topic, retention] : consumers.retentions())
-    aging.insert(topic);
-  for (const auto& file : contents.sealed.retained.files())
-    for (const auto& section : file->sections())
-      aging.insert(section.queue.topic);
-  const auto retention = consumers.retention({}, contents.config);
-  const auto catalog = contents.sealed.tier.catalog();
-  const auto idle_since =
-    former && former->catalog == catalog ? former->tier_idle_since : oldest_queue_end(*catalog);
-  if (idle_since <= now - retention.count()) // clock jumps and restores only delay an expiry
-    for (const auto& one : catalog->queues)
-      if (one.first < one.end && clock.has_expired(one.last_time, now, retention.count()))
-        aging.insert(one.queue.topic);
-  last_ = inputs{log_begin, retention,  contents.queues.additions(),  std::move(aging),
-                 catalog,   idle_since, lacks_tier_location(contents)};
-  if (!was_finished || last_ != former) return contents.queues.all();
-  std::vector<std::shared_ptr<stored_queue>> result;
-  for (const auto& topic : last_->aging)
-    std::ranges::move(contents.queues.of_topic(topic.value), std::back_inserter(result));
-  return result;
+void expiry_scope::advance(const store_contents& contents, const stored_queue& queue,
+                           const consumer_positions& consumers, const clock_jumps& clock,
+                           wall_time_ms now) {
+  if (!next_name_) return static_cast<void>(++next_aging_);
+  const auto& name = queue.name;
+  next_name_ = {name.topic, {name.id.value + 1}};
+  const auto* uploaded = last_.catalog->find(name);
+  const bool is_in_tier = uploaded != nullptr && uploaded->first < uploaded->end;
+  if (consumers.retention(name.topic) || consumers.is_compacted(name.topic)
+      || contents.sealed.retained.snapshot()->first(name)
+      || (is_in_tier && clock.has_expired(uploaded->last_time, now, last_.retention.count())))
+    aging_.push_back(name);
+  else if (is_in_tier)
+    tier_idle_since_ = std::min(tier_idle_since_, uploaded->last_time);
 }
 
 } // namespace cafmq

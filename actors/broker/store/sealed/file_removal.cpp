@@ -17,6 +17,9 @@ void file_removal::run() {
   while (removed_segments < segments.size()
          && succeeds(contents->log.remove_file(segments[removed_segments])))
     ++removed_segments;
+}
+
+void file_removal::prepare_queues() const {
   if (removed_segments == 0) return;
   const auto begin = segments[removed_segments - 1] + contents->log.segment_bytes();
   for (const auto& queue : contents->queues.all())

@@ -25,6 +25,8 @@ struct file_removal {
   caf::error problem{};
 
   void run();
+  /// After `run`, and not on the writer's thread: reads where each queue will begin.
+  void prepare_queues() const;
 };
 
 } // namespace cafmq

@@ -66,14 +66,16 @@ bool may_be_tiered(const topic_name& topic) { return !outlives_segments(topic); 
 
 consumer_positions::consumer_positions(std::vector<group_progress> groups, topic_retentions topics,
                                        log_expiry expiry, std::set<topic_name> compacted)
-    : is_known_(true), topics_(std::move(topics)), expiry_(std::move(expiry)),
-      compacted_(std::move(compacted)) {
+    : is_known_(true), topics_(std::make_shared<const topic_policies>(
+                         topic_policies{std::move(topics), std::move(compacted)})),
+      expiry_(std::move(expiry)) {
   for (auto& group : groups)
     groups_.set(std::move(group));
 }
 
 consumer_positions consumer_positions::of(const retention_facts& facts) {
-  consumer_positions result{{}, facts.topics, facts.expiry, facts.compacted};
+  consumer_positions result{{}, {}, facts.expiry};
+  result.topics_ = facts.topics;
   result.groups_ = facts.groups;
   result.awaiting_key_copies_ = facts.awaiting_key_copies;
   return result;
@@ -88,8 +90,8 @@ std::optional<queue_offset> consumer_positions::committed(std::string_view group
 
 std::optional<std::chrono::milliseconds>
 consumer_positions::retention(const topic_name& topic) const {
-  const auto found = topics_.find(topic);
-  return found == topics_.end() ? std::nullopt : std::optional{found->second};
+  const auto found = retentions().find(topic);
+  return found == retentions().end() ? std::nullopt : std::optional{found->second};
 }
 
 std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
@@ -123,11 +125,14 @@ bool consumer_positions::awaits_key_copies(const topic_name& topic) const {
 
 consumer_positions consumer_positions::at_master_expiry() const {
   auto result = *this;
+  if (expiry_.former_retentions.empty()) return result;
+  auto policies = *topics_;
   for (const auto& [topic, former] : expiry_.former_retentions)
     if (former.count() > 0)
-      result.topics_.insert_or_assign(topic, former);
+      policies.retentions.insert_or_assign(topic, former);
     else
-      result.topics_.erase(topic);
+      policies.retentions.erase(topic);
+  result.topics_ = std::make_shared<const topic_policies>(std::move(policies));
   return result;
 }
 

@@ -33,9 +33,9 @@ public:
   std::optional<std::chrono::milliseconds> retention(const topic_name& topic) const;
   /// Its own, or else the broker's, with the time in the tier.
   std::chrono::milliseconds retention(const topic_name& topic, const store_config& config) const;
-  const topic_retentions& retentions() const { return topics_; }
-  const std::set<topic_name>& compacted() const { return compacted_; }
-  bool is_compacted(const topic_name& topic) const { return compacted_.contains(topic); }
+  const topic_retentions& retentions() const { return topics_->retentions; }
+  const std::shared_ptr<const topic_policies>& policies() const { return topics_; }
+  bool is_compacted(const topic_name& topic) const { return topics_->compacted.contains(topic); }
   /// Whether a tier takes its messages, if there is one.
   bool is_tiered(const topic_name& topic) const {
     return may_be_tiered(topic) && !is_compacted(topic);
@@ -75,9 +75,8 @@ private:
   bool is_known_ = false;
   progress_index groups_;
   std::set<topic_name> awaiting_key_copies_;
-  topic_retentions topics_;
+  std::shared_ptr<const topic_policies> topics_ = std::make_shared<const topic_policies>();
   log_expiry expiry_;
-  std::set<topic_name> compacted_;
 };
 
 /// Which records of one queue retention must keep.

@@ -27,13 +27,9 @@ queue_offset first_younger(const store_contents& contents, const stored_queue& q
 queue_offset first_kept(const stored_queue& queue);
 
 /// Moves the start of a queue to where its retention has it now. The segments before `log_begin`
-/// are deleted.
-void move_start(const store_contents& contents, stored_queue& queue, log_position log_begin,
-                const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
-
-/// How many of the oldest segments consist so largely of expired messages that it pays to retain
-/// the others and delete them. Deleted topics count as expired; on a filling disk, a tenth
-/// suffices.
-std::size_t mostly_expired_segments(const store_contents& contents);
+/// are deleted. Returns how many records it has read.
+std::size_t move_start(const store_contents& contents, stored_queue& queue, log_position log_begin,
+                       const consumer_positions& consumers, const clock_jumps& clock,
+                       wall_time_ms now);
 
 } // namespace cafmq

@@ -96,6 +96,21 @@ struct fixture {
   }
 };
 
+TEST_CASE_FIXTURE(fixture, "metadata_store: retention gets the same policies until one changes") {
+  const auto policies = [&] {
+    const auto source = caf::actor_cast<position_source_handle>(store);
+    return system.ask<retention_facts>(source, get_consumer_positions{})->topics;
+  };
+  const auto first = policies();
+  auto topics = one_topic();
+  REQUIRE(system.ask<metadata_saved>(store, topics));
+  CHECK(policies().get() == first.get());
+  topics.topics.front().attributes["reserve.time"] = "1";
+  REQUIRE(system.ask<metadata_saved>(store, topics));
+  CHECK(policies()->retentions.size() == 1);
+  CHECK(first->retentions.empty());
+}
+
 TEST_CASE_FIXTURE(fixture, "metadata_store: retention gets the changes made between its slices") {
   const local_queue queue{{"orders"}, {0}};
   for (int i = 0; i < 600; ++i)

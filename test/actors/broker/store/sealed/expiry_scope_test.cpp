@@ -10,24 +10,28 @@ using namespace cafmq::test;
 
 TEST_CASE_FIXTURE(retention_stage, "expiry_scope: a round visits all queues only after a change") {
   expiry_scope scope;
-  topic_retentions own;
-  const auto visited = [&] {
-    const auto queues = scope.begin_round(*store->contents(), store->begin(),
-                                          consumer_positions{groups, own}, clock_jumps{}, now);
-    scope.finish_round();
-    return queues.size();
+  consumer_positions positions{groups};
+  const auto visited = [&](std::size_t count_max = SIZE_MAX) {
+    const auto& contents = *store->contents();
+    scope.begin_round(contents, store->begin(), positions, now);
+    std::size_t count = 0;
+    for (; count < count_max; ++count) {
+      const auto queue = scope.current(contents);
+      if (!queue) break;
+      scope.advance(contents, *queue, positions, clock_jumps{}, now);
+    }
+    return count;
   };
   send(batch_of("orders", 0, {"a"}));
   CHECK(visited() == 1);
   CHECK(visited() == 0);
   send(batch_of("other", 0, {"b"}));
   CHECK(visited() == 2);
-  own[topic_name{"orders"}] = std::chrono::hours{1};
+  positions = consumer_positions{groups, {{{"orders"}, std::chrono::hours{1}}}};
   CHECK(visited() == 2);
   CHECK(visited() == 1);
-  own.clear();
-  scope.begin_round(*store->contents(), store->begin(), consumer_positions{groups}, clock_jumps{},
-                    now); // and fails
+  positions = consumer_positions{groups};
+  CHECK(visited(1) == 1); // and fails
   CHECK(visited() == 2);
   CHECK(visited() == 0);
 

@@ -77,6 +77,51 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a slice moves no more starts than
   CHECK(all("e") == texts{"new"});
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a new master finds the starts in slices") {
+  const texts topics{"a", "b", "c", "d", "e"};
+  for (const auto& topic : topics) {
+    retentions[{topic}] = 1h;
+    put(topic, "old");
+  }
+  logged = {{}, now};
+  now += day_ms;
+  commit("billing", "e", 0);
+  const consumer_positions positions{groups, retentions, logged};
+  store->begin_finding_starts(positions, now);
+  store->continue_finding_starts(positions, 2);
+  CHECK(store->is_finding_starts());
+  CHECK(all("b").empty());
+  CHECK(all("c") == texts{"old"});
+  put("e", "new");
+  while (store->is_finding_starts())
+    store->continue_finding_starts(positions, 2);
+  CHECK(all("e") == texts{"new"});
+  pass(0);
+  REQUIRE(dropped.size() == 1);
+  CHECK(dropped.front().messages == 1);
+}
+
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a round reads records only where a start moves") {
+  const auto begin = now;
+  constexpr std::int64_t count = 300;
+  for (std::int64_t i = 0; i < count; ++i, now += 1'000)
+    put("metrics", "sample");
+  const consumer_positions positions{groups, retentions};
+  auto& queue = *store->contents()->queues.find("metrics", {0});
+  const auto reads_for = [&](std::int64_t expired) {
+    const auto time = begin + hour_ms + expired * 1'000 - 500;
+    const auto reads = move_start(*store->contents(), queue, {}, positions, clock_jumps{}, time);
+    REQUIRE(first_kept(queue).value == expired);
+    return reads;
+  };
+  for (const std::int64_t expired : {0, 7, 200, 3, 299, 300, 0, 300, 64, 65}) {
+    CAPTURE(expired);
+    CHECK(reads_for(expired) <= 18);
+    CHECK(reads_for(expired) == 0);
+  }
+  CHECK(reads_for(66) == 1);
+}
+
 TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a deletion of segments moves the starts in slices") {
   const texts topics{"a", "audit", "b", "c"};
   for (const auto& topic : topics)
@@ -93,12 +138,13 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a deletion of segments moves the 
     REQUIRE(store->begin_clean(now, 4, positions, {}));
     store->run_clean();
     const auto removal = store->begin_removal(positions);
-    REQUIRE(removal);
-    removal();
+    REQUIRE((removal == nullptr) == (directory.now.used_percent > 0));
+    if (removal) removal();
   };
   bool crashes = false;
   SUBCASE("by age") {}
   SUBCASE("by age, with a crash") { crashes = true; }
+  SUBCASE("by age, on a nearly full disk") { directory.now.used_percent = 87; }
   SUBCASE("early") { is_early = true; }
   SUBCASE("early, with a crash") { is_early = crashes = true; }
   if (is_early) usual = {"old"};
