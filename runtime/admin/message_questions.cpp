@@ -172,6 +172,12 @@ std::vector<topic_name> topics_to_search(const cluster_questions& cluster,
 
 } // namespace
 
+void refuse_not_found(const std::string& sentence, const std::vector<unreachable_broker>& missing) {
+  if (missing.empty()) refuse(errc::message_not_found, sentence);
+  refuse(errc::broker_not_exist, "on the reachable brokers, " + sentence + "; but "
+                                   + missing.front().problem + ", so try again when it is back");
+}
+
 received_message view_message(const cluster_questions& cluster, const std::string& id,
                               const topic_name& topic) {
   if (auto found = at_offset_id(cluster, id)) return std::move(*found);
@@ -190,21 +196,18 @@ received_message view_message(const cluster_questions& cluster, const std::strin
     if (!found.empty()) return found.back(); // the newest, as RocketMQ's clients do
     rest = rest.subspan(some.size());
   }
-  if (const auto missing = cluster.info().missing; !missing.empty())
-    refuse(errc::broker_not_exist, "no reachable broker has a message with the id " + id
-                                     + "; broker " + missing.front().broker.value + " is missing");
-  refuse(errc::message_not_found, "there is no message with the id " + id);
+  refuse_not_found("there is no message with the id " + id, cluster.find_masters().missing);
 }
 
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id) {
-  for (const auto& broker : cluster.brokers()) {
-    if (broker.id != 0) continue;
+  const auto [masters, missing] = cluster.find_masters();
+  for (const auto& broker : masters) {
     const auto answer = cluster.try_broker<message_recalled>(broker, cafmq::recall_message{id});
     if (answer) return *answer;
     if (code_of(answer.error()) != errc::message_not_found) refuse(broker, answer.error());
   }
-  refuse(errc::message_not_found,
-         "no message with the id " + id + " is waiting for a scheduled delivery time");
+  refuse_not_found("no message with the id " + id + " is waiting for a scheduled delivery time",
+                   missing);
 }
 
 std::vector<received_message> query_messages(const cluster_questions& cluster,

@@ -281,7 +281,11 @@ private:
                ? administration::resolve_transaction(cluster_, id, state)
                : transaction_end::gone;
     } catch (const refused& end) {
-      if (end.why.code != errc::message_not_found) throw;
+      // Only this broker can have it, so it does not matter whether another one is missing.
+      if (end.why.code == errc::broker_not_exist)
+        cluster_.masters({.broker = master_.name.value});
+      else if (end.why.code != errc::message_not_found)
+        throw;
       return transaction_end::gone; // its producer has just decided
     }
   }

@@ -10,6 +10,7 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/record.hpp"
+#include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"
 
 namespace cafmq::administration {
@@ -42,6 +43,12 @@ struct found_half {
   queue_offset offset;
   std::optional<parked_decision> decision{}; ///< of an operator
 };
+
+[[noreturn]] void refuse_unknown_transaction(const cluster_questions& cluster,
+                                             const std::string& id) {
+  refuse_not_found("no open transaction has a message with the id " + id,
+                   cluster.find_masters().missing);
+}
 
 /// The newest copy of a message with this id, among those that wait or that are parked.
 std::optional<found_half> find(const cluster_questions& cluster, std::string_view topic,
@@ -175,7 +182,7 @@ waiting_transaction describe_transaction(const cluster_questions& cluster, const
   if (auto half = find(cluster, half_topic, id))
     if (end(cluster, *half, transaction_state::unknown) == transaction_end::open)
       return std::move(half->transaction);
-  refuse(errc::message_not_found, "no open transaction has a message with the id " + id);
+  refuse_unknown_transaction(cluster, id);
 }
 
 transaction_end resolve_transaction(const cluster_questions& cluster, const std::string& id,
@@ -184,8 +191,7 @@ transaction_end resolve_transaction(const cluster_questions& cluster, const std:
   auto how = half ? end(cluster, *half, state) : transaction_end::gone;
   if (how == transaction_end::committed || how == transaction_end::rolled_back) return how;
   const auto parked = find(cluster, parked_topic, id);
-  if (!parked)
-    refuse(errc::message_not_found, "no open transaction has a message with the id " + id);
+  if (!parked) refuse_unknown_transaction(cluster, id);
   if (const auto& decision = parked->decision)
     return decision->is_commit ? transaction_end::committed : transaction_end::rolled_back;
   bool is_delivered = was_delivered(cluster, *parked);

@@ -1,4 +1,4 @@
-"""A change does not pass for complete while a broker name is stopped."""
+"""Neither a change nor a search passes for complete while a broker name is stopped."""
 
 from harness.controlled import ControlledCluster
 from harness.waiting import wait_for
@@ -51,3 +51,20 @@ def test_each_change_names_a_stopped_broker_after_name_server_and_controllers_re
         cluster.controllers.pop(cluster.leading_controller()).kill()
         cluster.controllers.popitem()[1].kill()
         assert "broker broker-b is stopped" in cluster.run(CHANGES[2], code=1).stderr
+
+
+def test_a_search_by_id_names_a_broker_without_a_master():
+    with ControlledCluster() as cluster:
+        cluster.boot()
+        for name in ("broker-a", "broker-b"):
+            cluster.add_broker(name)
+        cluster.cafmq("topic create orders --broker broker-b")
+        timer = cluster.ask("produce orders --count 1 --delay 1h")[0]["msgId"]
+        cluster.stop_broker("broker-b")
+        for line in ("message recall", "message show", "transaction show"):
+            assert "but broker broker-b" in cluster.run(line, timer, code=None).stderr, line
+        for replica in cluster.brokers["broker-b"].values():
+            replica.start()
+        cluster.replicas("broker-b")
+        cluster.cafmq("message recall", timer)
+        assert "but broker" not in cluster.run("transaction show", timer, code=3).stderr
