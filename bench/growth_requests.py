@@ -38,6 +38,11 @@ def set_topic(topic: str, queues: int = QUEUES) -> Request:
     return Request(*topic_creation(topic, queues))
 
 
+def set_retention(topic: str, seconds: int) -> Request:
+    code, fields = topic_creation(topic, QUEUES)
+    return Request(code, {**fields, "attributes": f"+reserve.time={seconds}s"})
+
+
 def set_group(group: str, **settings: object) -> Request:
     return request(200, {"groupName": group, **settings})
 
