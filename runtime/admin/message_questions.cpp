@@ -172,9 +172,9 @@ std::vector<topic_name> topics_to_search(const cluster_questions& cluster,
 
 } // namespace
 
-void refuse_not_found(const std::string& sentence, const std::vector<unreachable_broker>& missing) {
-  if (missing.empty()) refuse(errc::message_not_found, sentence);
-  refuse(errc::broker_not_exist, "on the reachable brokers, " + sentence + "; but "
+void refuse_not_found(const std::string& text, const std::vector<unreachable_broker>& missing) {
+  if (missing.empty()) refuse(errc::message_not_found, text);
+  refuse(errc::broker_not_exist, "on the reachable brokers, " + text + "; but "
                                    + missing.front().problem + ", so try again when it is back");
 }
 

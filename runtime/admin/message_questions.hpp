@@ -11,7 +11,7 @@ namespace cafmq::administration {
 // How `admin` looks for messages; see there. Each function throws `refused`.
 
 /// Ends a search of the masters that has found nothing. A `missing` one may have the message.
-[[noreturn]] void refuse_not_found(const std::string& sentence,
+[[noreturn]] void refuse_not_found(const std::string& text,
                                    const std::vector<unreachable_broker>& missing);
 
 received_message view_message(const cluster_questions& cluster, const std::string& id,
