@@ -53,7 +53,7 @@ def test_each_change_names_a_stopped_broker_after_name_server_and_controllers_re
         assert "broker broker-b is stopped" in cluster.run(CHANGES[2], code=1).stderr
 
 
-def test_a_search_by_id_names_a_broker_without_a_master():
+def test_a_search_names_a_broker_without_a_master():
     with ControlledCluster() as cluster:
         cluster.boot()
         for name in ("broker-a", "broker-b"):
@@ -63,8 +63,12 @@ def test_a_search_by_id_names_a_broker_without_a_master():
         cluster.stop_broker("broker-b")
         for line in ("message recall", "message show", "transaction show"):
             assert "but broker broker-b" in cluster.run(line, timer, code=None).stderr, line
+        for search in ("--key 42", "--begin 1", "--queue 0 --offset 0"):
+            assert "but broker broker-b" in cluster.run(f"message find orders {search}", code=1).stderr, search
+        cluster.run("message find orders --queue 0 --offset 0 --broker broker-a", code=3)
         for replica in cluster.brokers["broker-b"].values():
             replica.start()
         cluster.replicas("broker-b")
         cluster.cafmq("message recall", timer)
         assert "but broker" not in cluster.run("transaction show", timer, code=3).stderr
+        assert "nothing found" in cluster.run("message find orders --key 42", code=3).stderr

@@ -138,9 +138,8 @@ void warn_of_unreadable(admin& cluster) {
   }
 }
 
-exit_code find_by_offset(const message_options& options) {
+exit_code find_by_offset(admin& cluster, const message_options& options) {
   const message_queue queue{{options.topic}, {options.broker}, {options.queue}};
-  auto cluster = open_admin(options);
   const auto found = value_or_fail(cluster.messages_at(queue, options.offset, options.count));
   warn_of_unreadable(cluster);
   return print_found(options, found,
@@ -184,6 +183,15 @@ exit_code find_by_key(admin& cluster, const message_options& options, wall_time_
   return exit_code::ok;
 }
 
+exit_code find_by_time(admin& cluster, const message_options& options, wall_time_ms begin,
+                       wall_time_ms end) {
+  const auto found =
+    value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count));
+  warn_of_unreadable(cluster);
+  return print_found(options, found,
+                     "topic " + options.topic + " has no message in this time range");
+}
+
 exit_code find_messages(const message_options& options) {
   const bool by_key = !options.key.empty() || !options.unique_key.empty();
   const bool by_offset = options.queue >= 0 && options.offset >= 0;
@@ -192,17 +200,22 @@ exit_code find_messages(const message_options& options) {
     throw command_failed(
       exit_code::wrong_use,
       "specify which messages: --begin TIME, --key KEY, or --queue and --offset");
-  if (by_offset) return find_by_offset(options);
   const auto begin = time_or(options.begin, 0, "--begin");
   const auto end = time_or(options.end, INT64_MAX, "--end");
   auto cluster = open_admin(options);
-  warn_of_missing(cluster, options);
-  if (by_key) return find_by_key(cluster, options, begin, end);
-  const auto found =
-    value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count));
-  warn_of_unreadable(cluster);
-  return print_found(options, found,
-                     "topic " + options.topic + " has no message in this time range");
+  try {
+    if (by_offset) return find_by_offset(cluster, options);
+    warn_of_missing(cluster, options);
+    return (by_key ? find_by_key : find_by_time)(cluster, options, begin, end);
+  } catch (const command_failed& failed) {
+    if (failed.code != exit_code::not_found) throw;
+    const auto absent =
+      absent_with_topic(cluster, options.topic, {.broker = by_offset ? options.broker : ""});
+    if (absent.empty()) throw;
+    throw command_failed(exit_code::failed, "no reachable broker has such a message; but "
+                                              + absent.front().problem
+                                              + ", so try again when it is back");
+  }
 }
 
 /// Throws command_failed if all masters have responded, and have none.
@@ -323,7 +336,7 @@ void add_message_commands(CLI::App& app, action& chosen) {
   find->footer("The oldest messages come first; --begin alone finds the first ones since then.\n"
                "A search by key also finds scheduled messages.\n"
                "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
-               "Exits with 3 if nothing was found.");
+               "Exits with 3 if nothing was found, but with 1 if a missing broker may have it.");
   find->callback([&chosen, options] { chosen = [options] { return find_messages(*options); }; });
 }
 
