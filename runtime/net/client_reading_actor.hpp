@@ -30,6 +30,8 @@ inline constexpr std::size_t large_read_bytes = std::size_t{256} * 1024; // of a
 /// For a client that sends several requests per read. Larger batches cost less per request.
 inline constexpr std::size_t pipelined_read_bytes = std::size_t{64} * 1024;
 inline constexpr std::size_t pipelined_requests_min = 4;
+/// A burst does not keep input waiting that long.
+inline constexpr std::chrono::milliseconds overload_wait{50};
 
 /// The buffer grows with what has arrived, not with what a frame announces.
 inline void size_next_read(pointer self, std::size_t received, std::size_t most) {
@@ -40,7 +42,10 @@ inline void size_next_read(pointer self, std::size_t received, std::size_t most)
 }
 
 /// For remoting. Not far beyond a large frame, because what follows it is copied once more.
+/// Under overload, most sends are refused, and a large read lowers the cost of each refusal.
 inline std::size_t frame_read_limit(const client_connection_state& state) {
+  if (state.backlog.wait() > overload_wait && !state.terms->memory->is_tight())
+    return large_read_bytes;
   const auto usual =
     state.cutter.count() >= pipelined_requests_min ? pipelined_read_bytes : read_bytes_max;
   return std::clamp(state.cutter.missing(), usual, large_read_bytes);

@@ -94,6 +94,9 @@ std::shared_ptr<SSL_CTX> empty_context(tls_use use) {
       || SSL_CTX_set_session_id_context(raw, session_scope.data(), session_scope.size()) != 1)
     return nullptr;
   SSL_CTX_set_options(raw, SSL_OP_NO_RENEGOTIATION);
+  // Many clients list AES-256 first. Those without AES instructions list ChaCha20 first.
+  if (use == tls_use::server)
+    SSL_CTX_set_options(raw, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
   // A server may have thousands of idle connections.
   if (use == tls_use::server) SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);
   if (use == tls_use::server) SSL_CTX_set_alpn_select_cb(raw, select_http2, nullptr);

@@ -1,7 +1,6 @@
 #include "runtime/net/tls_session.hpp"
 
 #include <algorithm>
-#include <array>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <utility>
@@ -116,10 +115,13 @@ bool tls_session::has_plain() const { return SSL_pending(session_) > 0; }
 
 bool tls_session::receive(std::string_view bytes, std::vector<char>& plain,
                           std::vector<char>& out) {
-  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> part;
   do {
-    const auto read = decrypt(bytes, part, out);
-    plain.insert(plain.end(), part.data(), part.data() + read.size);
+    // At most a record at a time, so that the zeros of `resize` stay in the CPU cache.
+    const auto expected = bytes.size() + static_cast<std::size_t>(SSL_pending(session_));
+    const auto size = plain.size();
+    plain.resize(size + std::clamp<std::size_t>(expected, 1, SSL3_RT_MAX_PLAIN_LENGTH));
+    const auto read = decrypt(bytes, std::span{plain}.subspan(size), out);
+    plain.resize(size + read.size);
     if (read.has_ended) return false;
   } while (!bytes.empty() || has_plain());
   return true;

@@ -30,6 +30,13 @@ struct tls_client {
     BIO_write(in, bytes.data(), static_cast<int>(bytes.size()));
     bytes.clear();
   }
+  void connect(tls_session& server) {
+    std::vector<char> plain, wire;
+    for (int turn = 0; turn < 4 && SSL_do_handshake(session) != 1; ++turn) {
+      REQUIRE(server.receive(said(), plain, wire));
+      hear(wire);
+    }
+  }
 
   SSL_CTX* context;
   SSL* session;
@@ -63,6 +70,40 @@ TEST_CASE("tls_session: both sides understand each other, byte by byte if need b
   CHECK(heard == answer);
 }
 
+TEST_CASE("tls_session: records may be cut anywhere, and follow what was received before") {
+  std::string text(100'000, '\0');
+  for (std::size_t i = 0; i < text.size(); ++i)
+    text[i] = static_cast<char>(i % 251);
+  for (const std::size_t piece : {1U, 1'000U, 16'384U, 16'407U, 200'000U}) {
+    tls_client client;
+    tls_session server{(*tls_terms::make({}))->identity()};
+    client.connect(server);
+    REQUIRE(SSL_write(client.session, text.data(), static_cast<int>(text.size())) > 0);
+    const auto bytes = client.said();
+    std::vector<char> plain{'>'}, wire;
+    bool is_well = true;
+    for (std::size_t at = 0; at < bytes.size(); at += piece)
+      is_well = server.receive(std::string_view{bytes}.substr(at, piece), plain, wire) && is_well;
+    CHECK(is_well);
+    CHECK((std::string{plain.begin(), plain.end()} == ">" + text));
+  }
+}
+
+TEST_CASE("tls_session: a server chooses AES-128, unless the client lacks it or prefers ChaCha20") {
+  const auto chosen_of = [](const std::string& suites) {
+    tls_client client;
+    REQUIRE(SSL_set_ciphersuites(client.session, suites.c_str()) == 1);
+    tls_session server{(*tls_terms::make({}))->identity()};
+    client.connect(server);
+    return std::string{SSL_get_cipher_name(client.session)};
+  };
+  const std::string aes_128 = "TLS_AES_128_GCM_SHA256", aes_256 = "TLS_AES_256_GCM_SHA384",
+                    chacha = "TLS_CHACHA20_POLY1305_SHA256";
+  CHECK(chosen_of(aes_256 + ":" + chacha + ":" + aes_128) == aes_128);
+  CHECK(chosen_of(aes_256) == aes_256);
+  CHECK(chosen_of(chacha + ":" + aes_128) == chacha);
+}
+
 TEST_CASE("tls_session: a client with a certificate can resume its session") {
   const test::test_authority authority;
   authority.issue("billing", {certificate_kind::client, "billing"});
@@ -78,11 +119,7 @@ TEST_CASE("tls_session: a client with a certificate can resume its session") {
                             SSL_FILETYPE_PEM);
     if (client == &second) SSL_set_session(second.session, SSL_get_session(first.session));
     tls_session server{identity};
-    std::vector<char> plain, wire;
-    for (int turn = 0; turn < 4 && SSL_do_handshake(client->session) != 1; ++turn) {
-      REQUIRE(server.receive(client->said(), plain, wire));
-      client->hear(wire);
-    }
+    client->connect(server);
   }
   CHECK(SSL_session_reused(second.session) == 1);
 }
