@@ -64,8 +64,8 @@ def test_a_search_names_a_broker_without_a_master():
         for line in ("message recall", "message show", "transaction show"):
             assert "but broker broker-b" in cluster.run(line, timer, code=None).stderr, line
         for search in ("--key 42", "--begin 1", "--queue 0 --offset 0"):
-            assert "but broker broker-b" in cluster.run(f"message find orders {search}", code=1).stderr, search
-        cluster.run("message find orders --queue 0 --offset 0 --broker broker-a", code=3)
+            assert "but broker broker-b" in cluster.run(f"message find orders {search}", code=3).stderr, search
+        assert "but broker" not in cluster.run("message find orders --queue 0 --offset 0 --broker broker-a", code=3).stderr
         for replica in cluster.brokers["broker-b"].values():
             replica.start()
         cluster.replicas("broker-b")

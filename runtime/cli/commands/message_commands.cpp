@@ -212,9 +212,9 @@ exit_code find_messages(const message_options& options) {
     const auto absent =
       absent_with_topic(cluster, options.topic, {.broker = by_offset ? options.broker : ""});
     if (absent.empty()) throw;
-    throw command_failed(exit_code::failed, "no reachable broker has such a message; but "
-                                              + absent.front().problem
-                                              + ", so try again when it is back");
+    throw command_failed(failed.code, "no reachable broker has such a message; but "
+                                        + absent.front().problem
+                                        + ", so try again when it is back");
   }
 }
 
@@ -336,7 +336,7 @@ void add_message_commands(CLI::App& app, action& chosen) {
   find->footer("The oldest messages come first; --begin alone finds the first ones since then.\n"
                "A search by key also finds scheduled messages.\n"
                "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
-               "Exits with 3 if nothing was found, but with 1 if a missing broker may have it.");
+               "Exits with 3 if nothing was found, also if a missing broker may have the message.");
   find->callback([&chosen, options] { chosen = [options] { return find_messages(*options); }; });
 }
 
