@@ -324,14 +324,12 @@ std::string lane_usage_conflict(const group_description& group) {
            "its consumers and delete it first";
 }
 
-std::string lane_conflict(const lane_families& families,
-                          const std::map<group_name, group_settings>& groups,
-                          const group_name& group, const group_settings& wanted) {
+std::string lane_conflict(const lane_families& families, const group_name& group,
+                          const group_settings& wanted, const group_settings* wanted_parent) {
   const auto lane = lane_in(wanted);
   const auto own = families.contains(group) ? families.at(group) : nullptr;
-  const auto parent = lane ? groups.find(lane->parent) : groups.end();
   if (((lane || own) && wanted.attributes.contains(lite_parent_attribute))
-      || (parent != groups.end() && parent->second.attributes.contains(lite_parent_attribute)))
+      || (wanted_parent != nullptr && wanted_parent->attributes.contains(lite_parent_attribute)))
     return "lanes do not work with lite groups";
   if (own && own->parent != group && (!lane || lane->parent != own->parent))
     return "it is a lane of group " + own->parent.value + "; close and delete it first";

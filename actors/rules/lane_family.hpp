@@ -99,8 +99,7 @@ bool may_gain_keys(const lane_family& family, const std::vector<lane_period>& pe
 std::string lane_usage_conflict(const group_description& group);
 
 /// Empty if the group may get these settings. Else the reason.
-std::string lane_conflict(const lane_families& families,
-                          const std::map<group_name, group_settings>& groups,
-                          const group_name& group, const group_settings& wanted);
+std::string lane_conflict(const lane_families& families, const group_name& group,
+                          const group_settings& wanted, const group_settings* wanted_parent);
 
 } // namespace cafmq

@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "actors/broker/shared/group_map.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/broker.hpp"
@@ -32,7 +33,7 @@ public:
   /// Null if there is none. `open_topic` is null also while it is being deleted.
   virtual const topic_config* find_topic(const topic_name& topic) const = 0;
   virtual const topic_config* open_topic(const topic_name& topic) const = 0;
-  virtual const std::map<group_name, group_settings>& groups() const = 0;
+  virtual const group_map& groups() const = 0;
   /// With the messages that wait for replicas.
   virtual queue_offset stored_end(const local_queue& queue) const = 0;
   /// Starts the group's actor if there is none.
@@ -41,10 +42,7 @@ public:
   virtual void flush_queues(const topic_name& topic, const std::function<void()>& then) const = 0;
 
   /// Null for an unknown group.
-  const group_settings* settings_of(const group_name& group) const {
-    const auto found = groups().find(group);
-    return found == groups().end() ? nullptr : &found->second;
-  }
+  const group_settings* settings_of(const group_name& group) const { return groups().find(group); }
   /// `stored_end` by queue id. None if there is no such topic.
   std::vector<std::int64_t> readable_ends(const topic_name& topic) const {
     const auto* known = open_topic(topic);

@@ -21,6 +21,7 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/client_software.hpp"
 #include "actors/rules/proxy_drain_request.hpp"
@@ -92,12 +93,13 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   auto on_disk = parts.topics_version;
   topic_table topics{config, on_disk, std::move(parts.topics), parts.clock()};
   auto is_saved = topics.version() == on_disk;
-  for (const auto& topic : topics.all())
-    parts.counters->read_queues.set(topic.topic, topic.read_queues);
+  for (const auto& [name, topic] : topics.by_name())
+    parts.counters->read_queues.set(name, topic.read_queues);
   broker.topics = make_topic_desk({std::move(topics), is_saved});
   broker.queues = make_queue_desk();
   broker.groups = make_group_desk(std::move(parts.groups));
   broker.routes = make_route_desk(config);
+  broker.watched_routes = make_route_watches(config);
   broker.duty = make_duty_desk();
   broker.delays = make_delay_desk();
   broker.transactions = make_transaction_desk();
@@ -223,7 +225,7 @@ inbox::behavior_type broker_handlers(pointer self, Others... others) {
     [=](const watch_topics& wanted) { take_watch(self, wanted); },
     [=](const topic_route_changed& news) { take_route(self, news.route); },
     while_serving(self, service::storing, take_due),
-    [=](const get_group_settings& request) { return list_settings(self->state, request); },
+    [=](const get_group_settings& request) { return list_settings(self, request); },
     [=](const get_recent_traffic& request) { return traffic_of(self, request); },
     [=](const get_group_config& request) { return config_of(self->state, request.group); },
     [=](const run_retention& request) { return pass_to_log(self, request); },
@@ -261,7 +263,7 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](metadata_learned& learned) { learn(self, std::move(learned)); },
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
     [=](const retention_applied& done) { self->send(history_of(self->state), done); },
-    [=](const get_definitions& request) { return definitions_of(self->state, request); },
+    [=](const get_definitions& request) { return definitions_of(self, request); },
     while_serving(self, service::writing, take_topic_recall),
     while_serving(self, service::groups, report_layout),
     while_serving(self, service::groups, report_lanes),
@@ -271,6 +273,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     while_serving(self, service::groups, list_broadcasters),
     while_serving(self, service::writing, take_topic_removal),
     [=](const unlisted_topic_claimed& by) { self->state.groups->used.add_all(by.group); },
+    [=](const get_lag_facts& from) { return list_lag_facts(self->state, from); },
+    [](const posted_task& task) { task.run(); },
     [=](const filters_due& due) { save_filters(self, due.group); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
     while_serving(self, service::reading, grant_read),

@@ -44,8 +44,9 @@ constexpr std::int32_t key_query_count_limit = 1'024;
 /// The index knows a key only together with its topic, so each topic needs a question.
 struct key_search {
   query_messages query;
-  std::vector<topic_config> unasked;
+  topic_map topics;
   caf::typed_response_promise<found_messages> promise;
+  topic_map::iterator unasked_end{};
   std::size_t open = 0; ///< questions
   std::int32_t count = 0;
   byte_block::bytes records{};
@@ -67,13 +68,13 @@ struct key_search {
 void search_on(pointer self, const std::shared_ptr<key_search>& search) {
   constexpr std::size_t at_once = 128;
   if (!search->promise.pending()) return;
-  if (search->unasked.empty()) {
+  const auto first = search->topics.begin();
+  if (search->unasked_end == first) {
     search->promise.deliver(found_messages{search->count, byte_block{std::move(search->records)}});
     return;
   }
-  for (; search->open < at_once && !search->unasked.empty(); ++search->open) {
-    search->query.topic = std::move(search->unasked.back().topic);
-    search->unasked.pop_back();
+  for (; search->open < at_once && search->unasked_end != first; ++search->open) {
+    search->query.topic = (--search->unasked_end)->first;
     make_request(self, self->state.parts.cold_reader, caf::infinite, search->query)
       .then(
         [=](const found_messages& found) {
@@ -88,7 +89,9 @@ void search_on(pointer self, const std::shared_ptr<key_search>& search) {
 
 caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query) {
   auto& broker = self->state;
-  if (query.topic.value.empty()) return topic_configs{topics_of(broker).all()};
+  if (const auto& all = topics_of(broker).by_name(); query.topic.value.empty())
+    return broker.listing_worker.respond<topic_configs>(
+      self, all.size(), [all] { return topic_configs{topics_in(all)}; });
   const auto* topic = open_topic(broker, query.topic);
   if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
   topic_configs found{{*topic}};
@@ -136,8 +139,10 @@ caf::result<found_messages> find_by_key(pointer self, const query_messages& quer
   bounded.count_max = std::min(query.count_max, key_query_count_limit);
   if (query.topic.value.empty()) {
     auto promise = self->make_response_promise<found_messages>();
-    search_on(self,
-              std::make_shared<key_search>(key_search{bounded, topics_of(broker).all(), promise}));
+    const auto search =
+      std::make_shared<key_search>(key_search{bounded, topics_of(broker).by_name(), promise});
+    search->unasked_end = search->topics.end();
+    search_on(self, search);
     return promise;
   }
   const auto* topic = open_topic(broker, query.topic);

@@ -27,9 +27,7 @@ public:
   const topic_config* open_topic(const topic_name& topic) const override {
     return front_door::open_topic(self_->state, topic);
   }
-  const std::map<group_name, group_settings>& groups() const override {
-    return self_->state.groups->on_disk;
-  }
+  const group_map& groups() const override { return self_->state.groups->on_disk; }
   queue_offset stored_end(const local_queue& queue) const override {
     const auto& of_store = self_->state.parts.stored_end;
     return of_store ? of_store(queue) : queue_offset{};
@@ -86,8 +84,8 @@ void begin_coordinators(pointer self) {
   broker.lanes = std::make_unique<lane_coordinator>(*broker.context, ports_for_lanes(self));
   broker.layouts =
     std::make_unique<layout_coordinator>(*broker.context, *broker.peers, ports_for_layouts(self));
-  for (const auto& topic : topics_of(broker).all())
-    broker.layouts->refresh(topic.topic);
+  for (const auto& [name, topic] : topics_of(broker).by_name())
+    broker.layouts->refresh(name);
 }
 
 } // namespace cafmq::front_door

@@ -5,6 +5,6 @@
 
 namespace cafmq::front_door {
 
-broker_definitions definitions_of(state& broker, const get_definitions& request);
+caf::result<broker_definitions> definitions_of(pointer self, const get_definitions& request);
 
 } // namespace cafmq::front_door

@@ -1,5 +1,8 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 
+#include <memory>
+#include <set>
+
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_group_moves_actor.hpp"
@@ -23,7 +26,8 @@ namespace cafmq::front_door {
 struct drain_context {
   drain_handle actor; ///< null: this broker is not being drained
   drain_status status;
-  bool began_here = false; ///< this master has led since before the drain
+  std::set<topic_name> unread_topics; ///< of `status`
+  bool began_here = false;            ///< this master has led since before the drain
 };
 
 namespace {
@@ -76,6 +80,9 @@ void take_progress_of_drain(pointer self, drain_progressed& notification) {
   auto& own_drain = *broker.drain;
   if (!own_drain.actor || self->current_sender() != own_drain.actor.address()) return;
   const auto before = std::exchange(own_drain.status, std::move(notification.status));
+  own_drain.unread_topics.clear();
+  for (const auto& one : own_drain.status.unread)
+    own_drain.unread_topics.insert(one.topic);
   if (own_drain.status.phase == before.phase) return;
   announce_topics(self);
   update_delivery_mode(self);
@@ -87,8 +94,7 @@ std::int32_t routed_permission(const state& broker) {
 }
 
 bool is_drained_of(const state& broker, const topic_name& topic) {
-  const auto& status = broker.drain->status;
-  return status.is_settled && std::ranges::count(status.unread, topic, &unread_count::topic) == 0;
+  return broker.drain->status.is_settled && !broker.drain->unread_topics.contains(topic);
 }
 
 bool may_have_moved_timers(const state& broker) {
@@ -100,8 +106,14 @@ bool may_have_moved_timers(const state& broker) {
 caf::result<drain_status> report_drain(pointer self, const get_drain_status&) {
   auto result = self->state.drain->status;
   result.accepts_sends = is_open_for_sends(self->state);
-  result.is_settled &= self->state.layouts->are_settled();
-  return result;
+  if (!result.is_settled) return result;
+  auto promise = self->make_response_promise<drain_status>();
+  const auto status = std::make_shared<drain_status>(std::move(result));
+  self->state.layouts->check_settled([=](bool are_settled) mutable {
+    status->is_settled = are_settled && duty_of(self->state) == broker_duty::leading;
+    promise.deliver(std::move(*status));
+  });
+  return promise;
 }
 
 bool is_closed_by_drain(const state& broker) {

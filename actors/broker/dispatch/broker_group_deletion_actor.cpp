@@ -24,7 +24,8 @@ void drop(pointer self, const delete_group& request, deletion promise) {
     .then(
       [=](const metadata_saved&) mutable {
         auto& groups = *self->state.groups;
-        const bool was_known = groups.on_disk.erase(group) + groups.deleted.erase(group) > 0;
+        const bool had_tombstone = groups.deleted.erase(group) > 0;
+        const bool was_known = groups.on_disk.erase(group) || had_tombstone;
         if (keeps_offsets) groups.deleted.insert(group);
         note_group_changes(self, {{group, {}}});
         groups.send_backs.forget(group);

@@ -9,9 +9,11 @@
 
 #include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "actors/broker/dispatch/producer_memberships.hpp"
 #include "actors/broker/dispatch/send_back_table.hpp"
 #include "actors/broker/dispatch/used_topics.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
+#include "actors/broker/shared/group_map.hpp"
 
 namespace cafmq::front_door {
 
@@ -47,13 +49,13 @@ struct group_desk {
     std::map<client_id, broadcaster> broadcasters{};
   };
 
-  std::map<group_name, group_settings> on_disk;
+  group_map on_disk;
   std::map<group_name, entry> entries; ///< groups with actors, or about to have
   std::set<group_name> deleted; ///< their offsets were kept; it counts only without `on_disk`
 
   std::uint64_t revision = 1;                     ///< grows when `on_disk` changes
   std::map<caf::actor_addr, group_name> by_actor; ///< the monitored actors of `entries`
-  std::set<group_name> producing;                 ///< the entries that have `producers`
+  producer_memberships memberships;               ///< for replies that name no group
   std::set<group_name> loading; ///< the entries whose stored topics are not in `used` yet
   used_topics used;             ///< by `entries`
   /// Settings on their way to the disk, on which further changes build.
@@ -75,7 +77,12 @@ struct group_desk {
     std::erase_if(groups, [this](const auto& one) {
       return one.second.is_deleted && deleted.insert(one.first).second;
     });
-    on_disk = std::move(groups);
+    on_disk = group_map{std::move(groups)};
+  }
+  /// With the default settings, unless it is known.
+  void add_group(const group_name& group) {
+    if (!on_disk.contains(group)) on_disk.set(group, {});
+    ++revision;
   }
 };
 

@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/support/audit_actor.hpp"
@@ -38,12 +39,19 @@ bool is_query(const update_group& change) {
          && !change.settings && change.attributes.empty() && change.request_modes.empty();
 }
 
+group_settings settings_or_default(const group_map& groups, const group_name& group) {
+  const auto* known = groups.find(group);
+  return known == nullptr ? group_settings{} : *known;
+}
+
 /// The group's consumers may have been observed while the settings were being written.
 void apply_settings(pointer self, const update_group& change, group_settings settings) {
-  auto& stored = self->state.groups->on_disk[change.group];
+  auto& groups = self->state.groups->on_disk;
+  auto stored = settings_or_default(groups, change.group);
   settings.observed = stored.observed;
   if (change.consume_orderly == 0) settings.observed.is_ordered = false;
-  note_group_changes(self, {{change.group, std::exchange(stored, std::move(settings))}});
+  groups.set(change.group, std::move(settings));
+  note_group_changes(self, {{change.group, std::move(stored)}});
 }
 
 } // namespace
@@ -91,8 +99,12 @@ caf::result<group_updated> change_group(pointer self, const update_group& change
   return promise;
 }
 
-group_settings_table list_settings(const state& broker, const get_group_settings& request) {
-  if (!request.group) return {broker.groups->on_disk};
+caf::result<group_settings_table> list_settings(pointer self, const get_group_settings& request) {
+  auto& broker = self->state;
+  if (const auto& all = broker.groups->on_disk; !request.group)
+    return broker.listing_worker.respond<group_settings_table>(self, all.size(), [all] {
+      return group_settings_table{{all.begin(), all.end()}};
+    });
   group_settings_table result;
   if (const auto* known = settings_of(broker, *request.group))
     result.groups.emplace(*request.group, *known);
@@ -106,12 +118,14 @@ group_config config_of(const state& broker, const group_name& group) {
 
 void learn_groups(pointer self, std::map<group_name, group_settings> groups) {
   auto& desk = *self->state.groups;
-  auto before = std::exchange(desk.on_disk, {});
+  const auto former = desk.on_disk;
   desk.set_groups(std::move(groups));
+  std::map<group_name, group_settings> before;
+  for (const auto& [group, settings] : former)
+    if (const auto* now = desk.on_disk.find(group); now == nullptr || *now != settings)
+      before.emplace(group, settings);
   for (const auto& [group, settings] : desk.on_disk)
-    if (const auto [former, is_new] = before.try_emplace(group);
-        !is_new && former->second == settings)
-      before.erase(former);
+    if (!former.contains(group)) before.try_emplace(group);
   note_group_changes(self, before);
 }
 
@@ -119,8 +133,8 @@ void learn_groups(pointer self, const group_changes& changes) {
   auto& groups = *self->state.groups;
   std::map<group_name, group_settings> before;
   const auto erase = [&](const group_name& group) {
-    auto former = groups.on_disk.extract(group);
-    before.try_emplace(group, former ? std::move(former.mapped()) : group_settings{});
+    before.try_emplace(group, settings_or_default(groups.on_disk, group));
+    groups.on_disk.erase(group);
     groups.deleted.erase(group);
   };
   for (const auto& group : changes.removed) {
@@ -133,7 +147,7 @@ void learn_groups(pointer self, const group_changes& changes) {
     if (settings.is_deleted)
       groups.deleted.insert(group);
     else
-      groups.on_disk.emplace(group, settings);
+      groups.on_disk.set(group, settings);
   }
   note_group_changes(self, before);
 }
@@ -255,7 +269,7 @@ void end_groups(pointer self, const caf::error& why) {
   self->state.groups->by_actor.clear();
   self->state.groups->loading.clear();
   self->state.groups->used = {};
-  self->state.groups->producing.clear();
+  self->state.groups->memberships = producer_memberships{};
 }
 
 } // namespace cafmq::front_door

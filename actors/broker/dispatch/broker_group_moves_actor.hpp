@@ -10,7 +10,7 @@ namespace cafmq::front_door {
 // Groups that go on at another member of this broker's name, or come from there.
 
 caf::result<group_updated> change_group(pointer self, const update_group& change);
-group_settings_table list_settings(const state& broker, const get_group_settings& request);
+caf::result<group_settings_table> list_settings(pointer self, const get_group_settings& request);
 group_config config_of(const state& broker, const group_name& group);
 
 /// A slave: these are the master's groups, on disk here.

@@ -14,6 +14,7 @@
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/light_groups_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/broker/protocol/light_messages.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -74,8 +75,7 @@ void save_and_load(pointer self, const group_name& group) {
   make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then(
       [=](const metadata_saved&) {
-        self->state.groups->on_disk.try_emplace(group);
-        ++self->state.groups->revision;
+        self->state.groups->add_group(group);
         update_lag_monitor(self, std::set{group});
         load(self, group);
       },
@@ -141,8 +141,7 @@ std::int32_t known_groups(const state& broker) {
 }
 
 const group_settings* settings_of(const state& broker, const group_name& group) {
-  auto found = broker.groups->on_disk.find(group);
-  return found == broker.groups->on_disk.end() ? nullptr : &found->second;
+  return broker.groups->on_disk.find(group);
 }
 
 bool was_deleted(const state& broker, const group_name& group) {
@@ -293,8 +292,7 @@ caf::result<offsets_committed> take_topic_removal(pointer self, const remove_gro
 void remember_group(pointer self, const group_name& group) {
   auto& broker = self->state;
   if (broker.groups->on_disk.size() >= groups_max || is_light_group(broker, group)) return;
-  broker.groups->on_disk.try_emplace(group);
-  ++broker.groups->revision;
+  broker.groups->add_group(group);
   update_lag_monitor(self, std::set{group});
   make_request(self, broker.parts.metadata_store, caf::infinite, save_group{group})
     .then([](const metadata_saved&) {},
@@ -342,7 +340,6 @@ bool bury_group(pointer self, const caf::actor_addr& who) {
   } else if (entry.producers.address() == who) {
     log::error("group-actor-died", "the actor of producer group ", group, " died");
     entry.producers = nullptr;
-    groups.producing.erase(group);
     update_lag_monitor(self, std::set{group});
   }
   return true;

@@ -47,6 +47,7 @@ caf::error being_deleted(const state& broker, const group_name& group);
 /// Consumer groups on disk.
 std::int32_t known_groups(const state& broker);
 /// The group has a consumer that keeps an order. Barriers hold for it from now on.
+/// This and the next one invalidate pointers to the group's settings.
 void note_ordered_consumer(pointer self, const group_name& group);
 /// Stores the filters of a member that has joined.
 void note_subscriptions(pointer self, const join_consumer_group& joined);

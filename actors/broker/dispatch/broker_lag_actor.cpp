@@ -6,6 +6,7 @@
 #include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/lane_report_actor.hpp"
+#include "actors/broker/shared/step_limit.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "messages/message_type.hpp"
 
@@ -41,14 +42,7 @@ const lag_monitor_handle& running_lag_monitor(pointer self) {
   if (actor) return actor;
   actor = broker.parts.make_lag_monitor(self->system(), caf::actor_cast<lag_host_handle>(self));
   self->monitor(actor);
-  lag_facts_changed all;
-  for (const auto& [group, settings] : broker.groups->on_disk)
-    all.consumers.emplace(group, lag_facts_of(broker, group));
-  for (const auto& [group, entry] : broker.groups->entries)
-    if (entry.producers) all.producers.emplace(group, entry.producers);
-  for (const auto& topic : topics_of(broker).all())
-    all.topics.emplace(topic.topic, lag_facts_of(broker, topic));
-  self->send(actor, std::move(all));
+  self->send(actor, list_lag_facts(broker, {group_name{}, group_name{}, topic_name{}}));
   return actor;
 }
 
@@ -101,6 +95,20 @@ caf::result<found_group_actor> find_group(pointer self, const find_group_actor& 
       promise.deliver(made.error());
   });
   return promise;
+}
+
+lag_facts_changed list_lag_facts(const state& broker, const get_lag_facts& from) {
+  lag_facts_changed page;
+  page.rest.consumers = visit_slice(broker.groups->on_disk, from.consumers, [&](const auto& one) {
+    page.consumers.emplace(one.first, lag_facts_of(broker, one.first));
+  });
+  page.rest.producers = visit_slice(broker.groups->entries, from.producers, [&](const auto& one) {
+    if (one.second.producers) page.producers.emplace(one.first, one.second.producers);
+  });
+  page.rest.topics = visit_slice(topics_of(broker).by_name(), from.topics, [&](const auto& one) {
+    page.topics.emplace(one.first, lag_facts_of(broker, one.second));
+  });
+  return page;
 }
 
 void update_lag_monitor(pointer self, const std::set<group_name>& groups) {

@@ -16,6 +16,7 @@ caf::result<encoded_lag_report> report_lag(pointer self, const get_lag& request)
 caf::result<lag_snapshot> snapshot_lag(pointer self, const get_lag_snapshot& request);
 caf::result<lane_report> report_lanes(pointer self, const describe_lanes& request);
 caf::result<found_group_actor> find_group(pointer self, const find_group_actor& request);
+lag_facts_changed list_lag_facts(const state& broker, const get_lag_facts& from);
 
 /// Consumer or producer groups of these names were created, changed or removed.
 void update_lag_monitor(pointer self, const std::set<group_name>& groups);

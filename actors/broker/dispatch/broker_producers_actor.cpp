@@ -24,12 +24,14 @@ caf::result<group_joined> pass_join(pointer self, const Join& request) {
     entry.producer_joins = 0;
     self->monitor(entry.producers);
     broker.groups->by_actor.emplace(entry.producers.address(), request.group);
-    broker.groups->producing.insert(request.group);
     self->send(caf::actor_cast<typed_handle<void(report_when_empty)>>(entry.producers),
                report_when_empty{});
     update_lag_monitor(self, std::set{request.group});
   }
   ++entry.producer_joins;
+  broker.groups->memberships.add(request.client, request.group, self->clock().now(),
+                                 broker.config.channel_expired_timeout
+                                   + broker.config.scan_not_active_channel_interval);
   return self->delegate(caf::actor_cast<typed_handle<group_joined(Join)>>(entry.producers),
                         request);
 }
@@ -60,7 +62,6 @@ void end_producer_group(pointer self, const producer_group_empty& idle) {
     return;
   self->demonitor(entry.producers.address());
   self->state.groups->by_actor.erase(entry.producers.address());
-  self->state.groups->producing.erase(idle.group);
   self->send_exit(std::exchange(entry.producers, nullptr), caf::exit_reason::user_shutdown);
   if (!entry.consumers && !entry.is_loading && !entry.is_closed) entries.erase(found);
   update_lag_monitor(self, std::set{idle.group});

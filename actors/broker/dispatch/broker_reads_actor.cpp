@@ -9,11 +9,13 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/shared/step_limit.hpp"
 #include "actors/broker/shared/topic_readers.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/java_hash.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 
@@ -37,7 +39,7 @@ struct read_table {
     std::int64_t demand = 0;
   };
 
-  std::map<topic_name, lease_flag> topics;
+  std::map<std::size_t, lease_flag> topics; ///< by `flag_number`
   std::map<group_name, lease_flag> groups;
   std::map<group_name, reader> readers;
   topic_readers pulled; ///< where pulls may wait, by `reader_key`
@@ -49,9 +51,15 @@ group_name reader_key(const state& broker, const group_name& group) {
   return settings_of(broker, group) == nullptr ? group_name{} : group;
 }
 
+/// Topics share a limited number of flags, so that all can be revoked in one step. A needless
+/// revocation only repeats a read.
+std::size_t flag_number(const topic_name& topic) {
+  return static_cast<std::uint32_t>(java_hash(topic.value)) % entries_per_step;
+}
+
 read_lease lease_for(const state& broker, const group_name& group, const topic_config& topic) {
   return {broker.reads->groups[reader_key(broker, group)].get(),
-          broker.reads->topics[topic.topic].get()};
+          broker.reads->topics[flag_number(topic.topic)].get()};
 }
 
 read_facts facts_of(const state& broker, const group_name& group, const topic_config& topic) {
@@ -143,17 +151,28 @@ caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& 
     });
 }
 
-/// The long polls of these groups get an empty response, also those from before a group was known.
-void end_pulls_of(pointer self, const std::set<group_name>& groups) {
-  const auto& pulled = self->state.reads->pulled;
-  std::map<topic_name, std::set<group_name>> waiting;
-  for (const auto& group : groups)
-    for (const auto& topic : pulled.topics_of(group))
-      waiting[topic].insert(group);
-  for (const auto& topic : pulled.topics_of({}))
-    waiting[topic] = groups;
+using groups_by_topic = std::map<topic_name, std::set<group_name>>;
+
+/// Any topic that an unknown group has pulled may have a poll from before one of these was known.
+void end_pulls_from(pointer self, const topic_name& first, const std::set<group_name>& groups,
+                    groups_by_topic waiting) {
+  const auto& topics = self->state.reads->pulled.topics_of({});
+  auto next = topics.lower_bound(first);
+  for (std::size_t i = 0; i < entries_per_step && next != topics.end(); ++i, ++next)
+    waiting[*next] = groups;
   for (const auto& [topic, readers] : waiting)
     end_pulls_in(self, topic, {}, readers);
+  if (next != topics.end())
+    self->send(self, posted_task{[=, rest = *next] { end_pulls_from(self, rest, groups, {}); }});
+}
+
+/// The long polls of these groups get an empty response.
+void end_pulls_of(pointer self, const std::set<group_name>& groups) {
+  groups_by_topic waiting;
+  for (const auto& group : groups)
+    for (const auto& topic : self->state.reads->pulled.topics_of(group))
+      waiting[topic].insert(group);
+  end_pulls_from(self, {}, groups, std::move(waiting));
 }
 
 void end_reader(pointer self, const group_reader_handle& reader) {
@@ -213,10 +232,10 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   const auto family = broker.lanes->family_of(request.group);
   const bool is_fifo = group.consume_orderly
                        || (family && family->parent != request.group && family->has_ordered_parent);
-  if (!request.is_handover
-      && (group.consume_orderly ? family && family->parent == request.group
-                                : request.order != pop_order::none))
-    note_ordered_consumer(self, request.group);
+  const bool is_ordered_consumer =
+    !request.is_handover
+    && (group.consume_orderly ? family && family->parent == request.group
+                              : request.order != pop_order::none);
   if (request.order == pop_order::none
       && (is_fifo || may_be_fifo_elsewhere(broker, request.topic, group)))
     request.order = pop_order::one_by_one;
@@ -230,6 +249,7 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
     request.takes_retries_last =
       percentile >= broker.config.pop_from_retry_probability_for_priority;
   }
+  if (is_ordered_consumer) note_ordered_consumer(self, request.group);
   return pass_pop<popped_messages>(self, request, *topic);
 }
 
@@ -342,7 +362,7 @@ void note_topic_change(pointer self, const topic_name& topic) {
 }
 
 void revoke_reads(const state& broker, const topic_name& topic) {
-  broker.reads->topics.erase(topic);
+  broker.reads->topics.erase(flag_number(topic));
 }
 
 void revoke_all_reads(const state& broker) { broker.reads->topics.clear(); }

@@ -28,8 +28,9 @@ void pass_replies(pointer self, const send_batch& batch) {
       return self->send(group->second.producers, letter);
     }
     // RocketMQ's clients do not say in which group they are.
-    for (const auto& name : broker.groups->producing)
-      self->send(groups.at(name).producers, letter);
+    for (const auto& name : broker.groups->memberships.groups_of(letter.client))
+      if (const auto group = groups.find(name); group != groups.end() && group->second.producers)
+        self->send(group->second.producers, letter);
   });
 }
 

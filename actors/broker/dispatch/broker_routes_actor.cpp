@@ -9,12 +9,9 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_permission.hpp"
-#include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/registration_table.hpp"
-#include "actors/broker/dispatch/route_poll.hpp"
-#include "actors/broker/dispatch/topic_watch_table.hpp"
-#include "actors/rules/light_rules.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/broker_addresses.hpp"
@@ -42,16 +39,8 @@ struct route_desk {
   std::uint64_t next_generation = 1;
   bool was_mapped = false; ///< the client address has differed from the node address
 
-  topic_watch_table watches;
-  std::map<topic_watch_table::watcher, consumer_group_handle> watchers;
-  std::map<caf::actor_addr, topic_watch_table::watcher> tickets; ///< of `watchers`
-  topic_watch_table::watcher next_ticket = 1;
   /// When a name server first knew this broker.
   std::optional<caf::actor_clock::time_point> registered_at;
-  std::string source; ///< the name server whose routes are used; empty: none
-  caf::actor_clock::time_point next_poll{};
-  std::shared_ptr<route_poll> poll;           ///< of all routes, from `source`
-  std::vector<topic_name> unsubscribed;       ///< watched since the last subscription
   std::int64_t registered_as = 0;             ///< the broker id of the last registration
   std::int64_t refused_as = 0;                ///< and of the last one that was refused
   bool had_messages = false;                  ///< at the last registration
@@ -61,14 +50,6 @@ struct route_desk {
 namespace {
 
 void carry_out(pointer self, const registration_table::effects& effects);
-
-void tell(pointer self, const std::vector<topic_watch_table::news>& news) {
-  const auto& watchers = self->state.routes->watchers;
-  for (const auto& one : news) {
-    auto watcher = watchers.find(one.to);
-    if (watcher != watchers.end()) self->send(watcher->second, one.what);
-  }
-}
 
 /// Is this still the link that `generation` was given to?
 bool is_current(const route_desk& desk, const std::string& address, std::uint64_t generation) {
@@ -83,76 +64,15 @@ void forget_link(pointer self, const std::string& address) {
   self->demonitor(found->second.handle.address());
   desk.name_servers.erase(found);
   desk.masters.erase(address);
-  if (desk.source == address) desk.source.clear();
+  drop_route_source(self->state, address);
 }
 
 bool is_joining(const state& broker) { return duty_of(broker) == broker_duty::joining; }
 
-bool is_master(const state& broker) {
-  return duty_of(broker) == broker_duty::leading || duty_of(broker) == broker_duty::pausing;
-}
-
-/// The newest news counts, but the master is away only when no name server knows it.
-void hear_of_master(pointer self, const std::string& name_server, const std::string& master) {
-  auto& masters = self->state.routes->masters;
-  masters[name_server] = master;
-  const auto is_known = std::any_of(masters.begin(), masters.end(),
-                                    [](const auto& one) { return !one.second.empty(); });
-  if (!master.empty() || !is_known) tell_keeper(self, master);
-}
-
-/// Each broker has a topic of its own name: its route tells a slave at once where the master is.
-std::vector<topic_name> topics_to_follow(const state& broker) {
-  auto topics = broker.routes->watches.topics();
-  if (has_keeper(broker) && !is_master(broker)) topics.push_back({broker.config.broker_name});
-  return topics;
-}
-
-void ask_routes(pointer self, const std::shared_ptr<route_poll>& poll) {
-  auto& desk = *self->state.routes;
-  auto source = desk.name_servers.find(desk.source);
-  if (source == desk.name_servers.end()) return;
-  const auto go_on = [=] {
-    poll->finish();
-    ask_routes(self, poll);
-  };
-  while (const auto topic = poll->next())
-    make_request(self, source->second.handle, caf::infinite, get_topic_route{*topic})
-      .then(
-        [=](const topic_route& route) {
-          take_route(self, route);
-          go_on();
-        },
-        [=](const caf::error& failure) {
-          if (code_of(failure) == errc::topic_not_exist) take_route(self, {*topic, {}, {}});
-          go_on();
-        });
-}
-
-void subscribe(pointer self) {
-  auto& desk = *self->state.routes;
-  auto source = desk.name_servers.find(desk.source);
-  if (source == desk.name_servers.end()) return;
-  self->send(source->second.handle, subscribe_routes{topics_to_follow(self->state)});
-}
-
-/// Routes come from the first linked name server that knows this broker; all of them are asked for
-/// when that becomes another one, and every period.
-void follow_routes(pointer self, const std::string& address) {
-  auto& desk = *self->state.routes;
-  auto now = self->clock().now();
-  if (desk.source.empty()) {
-    desk.source = address;
-    desk.next_poll = now;
-    desk.poll = nullptr;
-  }
-  if (desk.source != address || now < desk.next_poll) return;
-  desk.next_poll = now + self->state.config.register_name_server_period;
-  const auto topics = topics_to_follow(self->state);
-  if (topics.empty()) return;
-  subscribe(self);
-  if (desk.poll && desk.poll->has_backlog()) return;
-  ask_routes(self, desk.poll = std::make_shared<route_poll>(topics));
+void offer_routes(pointer self, const std::string& address) {
+  const auto& links = self->state.routes->name_servers;
+  if (const auto link = links.find(address); link != links.end())
+    follow_routes(self, address, link->second.handle);
 }
 
 void lose(pointer self, const std::string& address, const std::string& why) {
@@ -162,7 +82,7 @@ void lose(pointer self, const std::string& address, const std::string& why) {
   auto& desk = *self->state.routes;
   desk.registrations.lost(address, self->clock().now());
   auto links = desk.registrations.links();
-  if (desk.source.empty() && !links.empty()) follow_routes(self, links.front());
+  if (!has_route_source(self->state) && !links.empty()) offer_routes(self, links.front());
 }
 
 void be_refused(pointer self, const std::string& address, const std::string& why) {
@@ -197,7 +117,7 @@ bool has_messages(const state& broker) {
   return broker.parts.has_messages && broker.parts.has_messages();
 }
 
-/// With the topics that this name server lacks.
+/// With the topics that have changed since this name server was told.
 register_replica registration(const state& broker, const route_desk::link& to) {
   const auto& topics = topics_of(broker);
   const auto allowed = routed_permission(broker);
@@ -208,7 +128,7 @@ register_replica registration(const state& broker, const route_desk::link& to) {
                            registered_id(broker),
                            to.registered_address,
                            version,
-                           to.told ? std::vector<topic_config>{} : topics.all(),
+                           {},
                            broker.parts.identity.id,
                            epoch_of(broker),
                            is_master(broker) && topics.adopts_topics(),
@@ -221,11 +141,9 @@ register_replica registration(const state& broker, const route_desk::link& to) {
   result.capabilities = capabilities_of(request_receiver::broker).bits();
   for (const auto& name : to.changed)
     if (const auto* topic = topics.find(name))
-      result.replica.topics.push_back(*topic);
+      result.replica.topics.push_back(with_broker_permission(*topic, allowed));
     else
       result.removed.push_back(name);
-  for (auto& topic : result.replica.topics)
-    topic = with_broker_permission(std::move(topic), allowed);
   return result;
 }
 
@@ -277,19 +195,12 @@ pending_response<broker_registered> send_registration(pointer self, const route_
   return make_request(self, to.handle, caf::infinite, std::move(request.replica));
 }
 
-void do_one(pointer self, const announce_broker& what) {
-  auto& desk = *self->state.routes;
-  auto link = desk.name_servers.find(what.address);
-  if (link == desk.name_servers.end()) return;
-  auto address = what.address;
-  auto generation = link->second.generation;
-  prepare_addresses(self, link->second);
-  desk.registered_as = registered_id(self->state);
-  auto& to = link->second;
-  auto request = registration(self->state, to);
-  desk.had_messages = request.has_messages;
-  to.changed.clear();
-  if (to.takes_changes) to.told = request.replica.version;
+void do_one(pointer self, const announce_broker& what);
+
+void register_at(pointer self, const std::string& address, register_replica request) {
+  const auto& to = self->state.routes->name_servers.at(address);
+  const auto generation = to.generation;
+  const auto id = request.replica.broker_id;
   // The cluster's topics come with heartbeats, and not with each change.
   const bool is_change = request.has_only_changes && request.since != request.replica.version;
   request.replica.is_new &= !is_change;
@@ -300,9 +211,9 @@ void do_one(pointer self, const announce_broker& what) {
         if (!is_change) take_cluster_topics(self, answer.cluster_topics);
         hear_of_master(self, address, answer.master_address);
         carry_out(self, self->state.routes->registrations.answered(address, self->clock().now()));
-        follow_routes(self, address);
+        offer_routes(self, address);
       },
-      [=, id = desk.registered_as](const caf::error& failure) {
+      [=](const caf::error& failure) {
         if (!is_current(*self->state.routes, address, generation)) return;
         forget_told(self->state.routes->name_servers.at(address));
         if (code_of(failure) == errc::topic_not_exist)
@@ -313,6 +224,32 @@ void do_one(pointer self, const announce_broker& what) {
         else
           lose(self, address, sentence(failure));
       });
+}
+
+void do_one(pointer self, const announce_broker& what) {
+  auto& desk = *self->state.routes;
+  auto link = desk.name_servers.find(what.address);
+  if (link == desk.name_servers.end()) return;
+  auto& to = link->second;
+  prepare_addresses(self, to);
+  desk.registered_as = registered_id(self->state);
+  const auto request = std::make_shared<register_replica>(registration(self->state, to));
+  desk.had_messages = request->has_messages;
+  to.changed.clear();
+  if (to.takes_changes) to.told = request->replica.version;
+  if (request->has_only_changes) return register_at(self, what.address, std::move(*request));
+  // No other registration overtakes this one, because each waits for the response to the last.
+  const auto& topics = topics_of(self->state).by_name();
+  self->state.definitions_worker.run(
+    self, topics.size(),
+    [request, topics, allowed = routed_permission(self->state)] {
+      for (const auto& [name, topic] : topics)
+        request->replica.topics.push_back(with_broker_permission(topic, allowed));
+    },
+    [=, address = what.address, generation = to.generation](const caf::error& why) {
+      if (!is_current(*self->state.routes, address, generation)) return;
+      why ? lose(self, address, sentence(why)) : register_at(self, address, std::move(*request));
+    });
 }
 
 /// Where controllers decide who is the master, another one has the name by right, and this broker
@@ -330,15 +267,6 @@ void do_one(pointer self, const drop_name_server& what) {
   forget_link(self, what.address);
 }
 
-std::int32_t own_queues(const state& broker, const topic_name& topic) {
-  const auto* config =
-    has_light_prefix(topic.value) ? open_topic(broker, topic) : topics_of(broker).find(topic);
-  if (config == nullptr || !config->readable()
-      || (broker.config.broker_permission & permission::read) == 0)
-    return 0;
-  return config->read_queues;
-}
-
 void carry_out(pointer self, const registration_table::effects& effects) {
   for (const auto& effect : effects)
     std::visit([&](const auto& one) { do_one(self, one); }, effect);
@@ -349,8 +277,20 @@ void carry_out(pointer self, const registration_table::effects& effects) {
 std::shared_ptr<route_desk> make_route_desk(const broker_config& config) {
   auto desk = std::make_shared<route_desk>();
   desk->registrations = {config.namesrv_addr, config.register_name_server_period};
-  desk->watches = topic_watch_table{{config.broker_name}};
   return desk;
+}
+
+bool is_master(const state& broker) {
+  return duty_of(broker) == broker_duty::leading || duty_of(broker) == broker_duty::pausing;
+}
+
+/// The newest news counts, but the master is away only when no name server knows it.
+void hear_of_master(pointer self, const std::string& name_server, const std::string& master) {
+  auto& masters = self->state.routes->masters;
+  masters[name_server] = master;
+  const auto is_known = std::any_of(masters.begin(), masters.end(),
+                                    [](const auto& one) { return !one.second.empty(); });
+  if (!master.empty() || !is_known) tell_keeper(self, master);
 }
 
 std::int64_t registered_id(const state& broker) {
@@ -370,18 +310,14 @@ void renew_registration(pointer self) {
     desk.registrations = {config.namesrv_addr, config.register_name_server_period};
     return;
   }
-  desk.next_poll = {};
-  desk.poll = nullptr;
+  restart_route_poll(self->state);
   announce_topics(self, {}); // a name server that needs all says so
   keep_registered(self);
 }
 
 void keep_registered(pointer self) {
   if (is_joining(self->state)) return;
-  if (const auto topics = std::exchange(self->state.routes->unsubscribed, {}); !topics.empty()) {
-    subscribe(self);
-    ask_routes(self, std::make_shared<route_poll>(topics)); // they may have changed meanwhile
-  }
+  subscribe_added_topics(self);
   if (self->state.routes->had_messages != has_messages(self->state)) announce_topics(self, {});
   carry_out(self, self->state.routes->registrations.tick(self->clock().now()));
 }
@@ -421,57 +357,6 @@ replica_probed answer_probe(pointer self, const probe_replica& probe) {
 
 std::string refused_because(const state& broker) { return broker.routes->registrations.refusal(); }
 
-void admit_watcher(pointer self, const consumer_group_handle& group) {
-  auto& desk = *self->state.routes;
-  desk.tickets[group.address()] = desk.next_ticket;
-  desk.watchers[desk.next_ticket++] = group;
-}
-
-void dismiss_watcher(pointer self, const caf::actor_addr& group) {
-  auto& desk = *self->state.routes;
-  auto ticket = desk.tickets.extract(group);
-  if (ticket.empty()) return;
-  desk.watches.remove(ticket.mapped());
-  desk.watchers.erase(ticket.mapped());
-}
-
-void take_watch(pointer self, const watch_topics& wanted) {
-  auto& desk = *self->state.routes;
-  auto watcher = desk.tickets.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
-  if (watcher == desk.tickets.end()) return; // not a group of this broker
-  auto watched = desk.watches.watch(watcher->second, wanted.topics, [&](const topic_name& topic) {
-    return own_queues(self->state, topic);
-  });
-  tell(self, watched.now);
-  if (watched.first_wanted.empty()) return;
-  // A subscription lists all topics, so a long one is sent once per tick.
-  if (desk.watches.size() <= route_poll::open_max)
-    subscribe(self);
-  else
-    std::ranges::copy(watched.first_wanted, std::back_inserter(desk.unsubscribed));
-  ask_routes(self, std::make_shared<route_poll>(watched.first_wanted));
-}
-
-void take_route(pointer self, const topic_route& route) {
-  const auto& broker = self->state;
-  if (route.topic.value == broker.config.broker_name && !broker.routes->source.empty())
-    for (const auto& one : route.brokers)
-      if (one.broker.value == broker.config.broker_name) {
-        const auto master = one.addresses.find(0);
-        hear_of_master(self, broker.routes->source,
-                       master == one.addresses.end() ? std::string{} : master->second);
-      }
-  tell(self, self->state.routes->watches.route_learned(route));
-}
-
-void topic_became(pointer self, const topic_name& topic) {
-  self->state.layouts->refresh(topic);
-  note_topic_change(self, topic);
-  const auto* config = topics_of(self->state).find(topic);
-  self->state.parts.counters->read_queues.set(topic, config == nullptr ? 0 : config->read_queues);
-  tell(self, self->state.routes->watches.own_changed(topic, own_queues(self->state, topic)));
-}
-
 bool bury_name_server(pointer self, const caf::actor_addr& who) {
   std::vector<std::string> dead;
   for (const auto& [address, link] : self->state.routes->name_servers)
@@ -483,10 +368,10 @@ bool bury_name_server(pointer self, const caf::actor_addr& who) {
 
 void unregister(pointer self) {
   const auto& broker = self->state;
-  broker.routes->source.clear();
   broker.routes->masters.clear();
   for (const auto& [address, link] : std::exchange(broker.routes->name_servers, {})) {
     self->demonitor(link.handle.address());
+    drop_route_source(broker, address);
     if (broker.stops_owing && is_master(broker)) continue;
     send_unregistration(self, link);
   }

@@ -21,6 +21,9 @@ void announce_topics(pointer self, const std::vector<topic_name>& changed);
 /// The duty has changed: the broker registers as what it is now. While it finds that out, it is not
 /// registered.
 void renew_registration(pointer self);
+bool is_master(const state& broker);
+/// What a name server says of this broker name; `master` is empty if it knows none.
+void hear_of_master(pointer self, const std::string& name_server, const std::string& master);
 /// As which member: 0, the master, or the broker's own id.
 std::int64_t registered_id(const state& broker);
 /// Of the master that this broker is, or follows; 0: unknown.
@@ -32,16 +35,6 @@ name_server_handle linked_name_server(const state& broker, std::size_t turn);
 void unregister(pointer self);
 /// False when the dead actor was not a name server.
 bool bury_name_server(pointer self, const caf::actor_addr& who);
-
-// The queues of a topic in the whole cluster, for consumer groups.
-
-/// From now on this group can watch topics.
-void admit_watcher(pointer self, const consumer_group_handle& group);
-void dismiss_watcher(pointer self, const caf::actor_addr& group);
-void take_watch(pointer self, const watch_topics& wanted);
-void take_route(pointer self, const topic_route& route);
-/// A topic was made, changed or dropped here.
-void topic_became(pointer self, const topic_name& topic);
 
 replica_probed answer_probe(pointer self, const probe_replica& probe);
 

@@ -6,6 +6,8 @@
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
 #include "actors/broker/dispatch/broker_topics_actor.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
+#include "actors/broker/shared/step_limit.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/drain_rules.hpp"
 #include "actors/support/audit_actor.hpp"
@@ -20,6 +22,17 @@ namespace cafmq::front_door {
 
 namespace {
 
+/// In slices, between which the broker serves requests.
+void apply_permission(pointer self, const topic_name& first, const std::function<void()>& then) {
+  const auto topics = topics_of(self->state).by_name();
+  const auto next = visit_slice(topics, std::optional{first},
+                                [=](const auto& one) { topic_became(self, one.first); });
+  // A heartbeat between two slices would give the name servers the new version without its topics.
+  if (first.value.empty()) announce_topics(self);
+  if (!next) return then();
+  self->send(self, posted_task{[=, rest = *next] { apply_permission(self, rest, then); }});
+}
+
 /// The other actors of the broker follow the settings by themselves.
 void obey_settings(pointer self, const std::function<void()>& then) {
   auto& broker = self->state;
@@ -30,15 +43,10 @@ void obey_settings(pointer self, const std::function<void()>& then) {
   revoke_all_reads(broker);
   tend_drain(self);
   if (now.advertised_host != before.advertised_host) announce_topics(self);
-  if (now.broker_permission != before.broker_permission) {
-    for (const auto& topic : topics_of(broker).all())
-      topic_became(self, topic.topic);
-    announce_topics(self);
-  }
-  if (now.auto_create_topic_enable == before.auto_create_topic_enable
-      && now.default_topic_queue_nums == before.default_topic_queue_nums)
-    return then();
-  reconfigure_topics(self, then);
+  const bool keeps_topics = now.auto_create_topic_enable == before.auto_create_topic_enable
+                            && now.default_topic_queue_nums == before.default_topic_queue_nums;
+  const auto finish = [=] { keeps_topics ? then() : reconfigure_topics(self, then); };
+  now.broker_permission == before.broker_permission ? finish() : apply_permission(self, {}, finish);
 }
 
 template <class Request>
@@ -96,8 +104,8 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
            && !one.ends_with('=');
   };
   if (std::ranges::any_of(wanted.assignments, begins_drain) && !planted(bug::drain_static_topic))
-    if (auto fault = drain_source_fault(topics_of(self->state).all()); !fault.empty())
-      return make_error(error_reason::static_topic, fault);
+    if (const auto* topic = first_static_topic(self->state))
+      return make_error(error_reason::static_topic, drain_source_fault({*topic}));
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
   const auto complete = with_delete_grant(self->state, wanted);

@@ -6,8 +6,10 @@
 #include <memory>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/dispatch/snapshot_worker_actor.hpp"
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
+#include "actors/broker/protocol/job_messages.hpp"
 #include "actors/broker/protocol/lock_delay.hpp"
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/producer_group_messages.hpp"
@@ -24,7 +26,8 @@
 //   broker_topics   which topics there are, and their changes
 //   broker_groups   consumer and producer groups
 //   broker_lag      observers of groups, on their way to the lag monitor
-//   broker_routes   name servers: registration, and the routes that groups follow
+//   broker_routes   registration with the name servers
+//   route_watches   the routes that groups follow
 //   broker_admin    questions of tools, which asks the others
 //   broker_duty     master or slave, and what follows from it for the others
 //   broker_delays   delayed messages, on their way to where they wait, and back
@@ -62,12 +65,14 @@ using inbox = extended_handle<
   transactions_checked(find_producer), read_granted(get_read_grant),
   unfinished_messages(check_barrier), other_demands(exchange_demands),
   lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor), void(filters_due),
-  void(layout_reminder), void(unlisted_topic_claimed), void(tick)>;
+  void(layout_reminder), void(unlisted_topic_claimed), lag_facts_changed(get_lag_facts),
+  void(posted_task), void(tick)>;
 
 struct topic_desk;
 struct queue_desk;
 struct group_desk;
 struct route_desk;
+struct route_watches;
 struct duty_desk;
 struct delay_desk;
 struct transaction_desk;
@@ -96,12 +101,15 @@ struct state {
   std::shared_ptr<queue_desk> queues;
   std::shared_ptr<group_desk> groups;
   std::shared_ptr<route_desk> routes;
+  std::shared_ptr<route_watches> watched_routes;
   std::shared_ptr<duty_desk> duty;
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
   std::shared_ptr<drain_context> drain;
   std::shared_ptr<read_table> reads;
   std::shared_ptr<definitions_cache> definitions; ///< null until somebody asks
+  /// No client's listing may delay a comparison or a registration.
+  snapshot_worker listing_worker, definitions_worker;
 
   // These see the broker only through `context`.
   std::unique_ptr<broker_context> context;

@@ -12,8 +12,10 @@
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
 #include "actors/broker/dispatch/broker_routes_actor.hpp"
+#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/light_rules.hpp"
+#include "actors/rules/topic_attributes.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -28,6 +30,16 @@ struct topic_desk {
   /// Topics whose deletion is under way, and who waits for it. They are closed to all.
   std::map<topic_name, std::vector<confirmation>> deleting;
   std::set<topic_name> marked; ///< all that `awaits_deletion`
+  std::set<topic_name> static_topics;
+
+  /// `topic`: null if it was removed.
+  void index(const topic_name& name, const topic_config* topic) {
+    marked.erase(name);
+    static_topics.erase(name);
+    if (topic == nullptr) return;
+    if (awaits_deletion(*topic)) marked.insert(name);
+    if (topic->attributes.contains(static_mapping_attribute)) static_topics.insert(name);
+  }
 };
 
 namespace {
@@ -64,10 +76,7 @@ void announce(pointer self, const topic_changes& changes) {
     names.push_back(topic.topic);
   auto& desk = *self->state.topics;
   for (const auto& topic : names)
-    if (const auto* now = desk.journal.table().find(topic); now != nullptr && awaits_deletion(*now))
-      desk.marked.insert(topic);
-    else
-      desk.marked.erase(topic);
+    desk.index(topic, desk.journal.table().find(topic));
   for (const auto& topic : names)
     topic_became(self, topic);
   for (const auto& topic : changes.removed)
@@ -150,13 +159,20 @@ void run_deletion(pointer self, const topic_name& topic) {
   });
 }
 
+/// The disk may differ from the table, and no change is in progress.
+void restart_journal(state& broker, topic_table table) {
+  const auto& former = *broker.topics;
+  broker.topics = std::make_shared<topic_desk>(
+    topic_desk{{std::move(table), false}, {}, {}, former.marked, former.static_topics});
+}
+
 } // namespace
 
 std::shared_ptr<topic_desk> make_topic_desk(topic_journal topics) {
   auto desk = std::make_shared<topic_desk>();
   desk->journal = std::move(topics);
   for (const auto& [name, topic] : desk->journal.table().by_name())
-    if (awaits_deletion(topic)) desk->marked.insert(name);
+    desk->index(name, &topic);
   return desk;
 }
 
@@ -219,6 +235,18 @@ bool is_in_open_topic(const state& broker, const queue_position& position) {
 
 const topic_table& topics_of(const state& broker) { return broker.topics->journal.table(); }
 
+std::set<topic_name> closed_topics(const state& broker) {
+  auto result = broker.topics->marked;
+  for (const auto& [topic, waiting] : broker.topics->deleting)
+    result.insert(topic);
+  return result;
+}
+
+const topic_config* first_static_topic(const state& broker) {
+  const auto& names = broker.topics->static_topics;
+  return names.empty() ? nullptr : topics_of(broker).find(*names.begin());
+}
+
 caf::error create_by_sending(pointer self, const topic_name& topic,
                              std::function<void(const caf::expected<topic_config>&)> done) {
   auto& broker = self->state;
@@ -279,8 +307,7 @@ void adopt_topics(pointer self, const std::vector<topic_config>& topics, bool is
 /// What is under way has no meaning any more, so the whole desk is new.
 void abandon_topic_changes(pointer self, const caf::error& why) {
   end_topic_changes(self, why);
-  auto table = topics_of(self->state);
-  self->state.topics = make_topic_desk({std::move(table), false});
+  restart_journal(self->state, topics_of(self->state));
 }
 
 void reconfigure_topics(pointer self, const std::function<void()>& then) {
@@ -291,7 +318,7 @@ void reconfigure_topics(pointer self, const std::function<void()>& then) {
   end_topic_changes(self, busy_with_changes(broker));
   auto table = topics_of(broker);
   static_cast<void>(table.apply(change, broker.parts.clock()));
-  broker.topics = make_topic_desk({std::move(table), false});
+  restart_journal(broker, std::move(table));
   announce_topics(self);
   then();
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "actors/broker/dispatch/topic_journal.hpp"
@@ -22,6 +23,10 @@ const topic_config* open_topic(const state& broker, const topic_name& topic);
 bool is_in_open_topic(const state& broker, const queue_position& position);
 /// All that is on disk.
 const topic_table& topics_of(const state& broker);
+/// Those that are being deleted.
+std::set<topic_name> closed_topics(const state& broker);
+/// Null: there is none.
+const topic_config* first_static_topic(const state& broker);
 
 /// Makes a topic that somebody sends to, and calls `done` once it is on disk or refused. An error,
 /// and no call, where it may not be made: topic_not_exist, system_busy.

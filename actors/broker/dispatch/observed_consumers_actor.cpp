@@ -23,13 +23,14 @@ void store_observed(pointer self, const group_name& group, const observed_consum
   if (const auto entry = broker.groups->entries.find(group);
       entry != broker.groups->entries.end() && entry->second.is_closed)
     return;
-  auto* newest = &broker.groups->on_disk.at(group);
-  const auto before = *newest;
-  newest->observed = observed;
+  auto changed = *settings_of(broker, group);
+  const auto before = changed;
+  changed.observed = observed;
+  const auto* newest = &broker.groups->on_disk.set(group, std::move(changed));
   if (const auto writing = broker.groups->unsaved.find(group);
       writing != broker.groups->unsaved.end()) {
+    writing->second.settings.observed = observed;
     newest = &writing->second.settings;
-    newest->observed = observed;
   }
   if (!check_duty(broker, service::writing))
     make_request(self, broker.parts.metadata_store, caf::infinite, set_group{group, *newest})

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/light_rules.hpp"
@@ -122,31 +123,28 @@ bool awaits_deletion(const topic_config& topic) {
 
 topic_table::topic_table(const broker_config& config, data_version version,
                          std::map<topic_name, topic_config> stored, wall_time_ms now)
-    : config_(config), version_(version), topics_(std::move(stored)) {
-  for (auto& [name, topic] : topics_)
+    : config_(config), version_(version) {
+  for (auto& [name, topic] : stored)
     topic.created = std::max(topic.created, created_before_records);
-  auto changed =
-    !config.auto_create_topic_enable && topics_.erase({std::string{auto_create_topic_key}}) > 0;
-  for (auto& topic : system_topics(config)) {
-    auto [known, is_new] = topics_.try_emplace(topic.topic, topic);
-    // A store from before defaultTopicQueueNums was raised.
-    const bool grows = known->second.write_queues < topic.write_queues;
-    if (grows) {
-      topic.created = known->second.created;
-      known->second = std::move(topic);
-    }
-    changed |= is_new || grows;
-  }
-  if (!changed) return;
-  advance(now);
-  for (auto& [name, topic] : topics_)
-    if (topic.created == 0) topic.created = version_.timestamp;
+  topics_ = topic_map{std::move(stored)};
+  add_system_topics(now);
 }
 
-const topic_config* topic_table::find(const topic_name& topic) const {
-  auto found = topics_.find(topic);
-  return found == topics_.end() ? nullptr : &found->second;
+void topic_table::add_system_topics(wall_time_ms now) {
+  auto changed =
+    !config_.auto_create_topic_enable && topics_.erase({std::string{auto_create_topic_key}});
+  if (changed) advance(now);
+  for (auto& topic : system_topics(config_)) {
+    const auto* known = find(topic.topic);
+    // A store from before defaultTopicQueueNums was raised has too few.
+    if (known != nullptr && known->write_queues >= topic.write_queues) continue;
+    if (!std::exchange(changed, true)) advance(now);
+    topic.created = known != nullptr ? known->created : version_.timestamp;
+    topics_.set(topic.topic, topic);
+  }
 }
+
+const topic_config* topic_table::find(const topic_name& topic) const { return topics_.find(topic); }
 
 caf::error topic_table::check_drop(const topic_name& topic) const {
   if (is_system_topic(topic, config_)) return system_topic_error(topic);
@@ -184,7 +182,7 @@ topic_table topic_table::excerpt(const std::vector<topic_change>& changes) const
   result.config_ = config_;
   result.version_ = version_;
   const auto add = [&](const topic_name& name) {
-    if (const auto* topic = find(name)) result.topics_.emplace(name, *topic);
+    if (const auto* topic = find(name)) result.topics_.set(name, *topic);
   };
   add({auto_create_topic_key});
   for (const auto& topic : system_topics(config_))
@@ -213,25 +211,27 @@ void topic_table::apply(const topic_changes& changes) {
   version_ = changes.version;
   for (const auto& topic : changes.removed)
     topics_.erase(topic);
-  for (const auto& topic : changes.changed)
-    topics_.insert_or_assign(topic.topic, topic).first->second.created =
-      std::max(topic.created, created_before_records);
+  for (auto topic : changes.changed) {
+    topic.created = std::max(topic.created, created_before_records);
+    topics_.set(topic.topic, topic);
+  }
 }
 
-std::vector<topic_config> topic_table::all() const {
+std::vector<topic_config> topics_in(const topic_map& topics) {
   std::vector<topic_config> result;
-  result.reserve(topics_.size());
-  for (const auto& [name, topic] : topics_)
+  result.reserve(topics.size());
+  for (const auto& [name, topic] : topics)
     result.push_back(topic);
   return result;
 }
 
 caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall_time_ms now) {
-  if (const auto own = topics_.find({config_.broker_cluster_name});
-      own != topics_.end() && marks_started_groups(change, own->second)) {
-    merge_attributes(own->second, *change.changes);
+  if (const auto* own = find({config_.broker_cluster_name});
+      own != nullptr && marks_started_groups(change, *own)) {
+    auto marked = *own;
+    merge_attributes(marked, *change.changes);
     advance(now);
-    return own->second;
+    return topics_.set(marked.topic, marked);
   }
   auto wanted = change.config;
   if (change.changes) {
@@ -253,24 +253,24 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
     return make_error(
       errc::invalid_parameter,
       "names that begin with %LMQ% are light queues, which exist without being created");
-  auto known = topics_.find(wanted.topic);
-  if (known != topics_.end() && change.must_be_new)
+  const auto* known = find(wanted.topic);
+  if (known != nullptr && change.must_be_new)
     return make_error(errc::topic_exist_already, "topic " + wanted.topic.value
                                                    + " already exists on broker "
                                                    + config_.broker_name);
   if (auto refused = check_compaction(find(wanted.topic), wanted)) return refused;
-  if (known == topics_.end()) return insert(std::move(wanted), now);
-  if (auto refused = check_barrier_room(known->second, wanted, config_.broker_name)) return refused;
-  wanted.created = known->second.created;
+  if (known == nullptr) return insert(std::move(wanted), now);
+  if (auto refused = check_barrier_room(*known, wanted, config_.broker_name)) return refused;
+  wanted.created = known->created;
   wanted.attributes.erase(layout_attribute);
-  if (const auto own = known->second.attributes.find(layout_attribute);
-      own != known->second.attributes.end() && type_of(wanted) == message_type::fifo)
+  if (const auto own = known->attributes.find(layout_attribute);
+      own != known->attributes.end() && type_of(wanted) == message_type::fifo)
     wanted.attributes.insert(*own);
-  if (const auto own = known->second.attributes.find(static_mapping_attribute);
-      own != known->second.attributes.end())
+  if (const auto own = known->attributes.find(static_mapping_attribute);
+      own != known->attributes.end())
     wanted.attributes.insert(*own); // unless the change brings a new one
-  if (known->second == wanted) return wanted;
-  known->second = wanted;
+  if (*known == wanted) return wanted;
+  topics_.set(wanted.topic, wanted);
   advance(now);
   return wanted;
 }
@@ -293,17 +293,17 @@ caf::expected<topic_config> topic_table::apply_one(const auto_create_topic& chan
 }
 
 caf::expected<topic_config> topic_table::apply_one(const set_layout& change, wall_time_ms now) {
-  const auto known = topics_.find(change.topic);
-  if (known == topics_.end() || type_of(known->second) != message_type::fifo)
+  const auto* known = find(change.topic);
+  if (known == nullptr || type_of(*known) != message_type::fifo)
     return make_error(errc::topic_not_exist, "there is no FIFO topic " + change.topic.value);
-  known->second.attributes[layout_attribute] = change.record;
+  set_attribute(*known, layout_attribute, change.record);
   advance(now);
-  return known->second;
+  return *find(change.topic);
 }
 
 caf::expected<topic_config> topic_table::apply_one(const renew_topic& change, wall_time_ms now) {
   if (auto refused = check_drop(change.topic)) return refused;
-  auto& topic = topics_.find(change.topic)->second;
+  auto topic = *find(change.topic);
   if (awaits_deletion(topic)) return topic;
   advance(now);
   if (!config_.controller_addr.empty()) {
@@ -311,14 +311,13 @@ caf::expected<topic_config> topic_table::apply_one(const renew_topic& change, wa
     topic.attributes[deleting_attribute] = "true";
   }
   topic.created = std::max(version_.timestamp, topic.created + 1);
-  return topic;
+  return topics_.set(change.topic, std::move(topic));
 }
 
 caf::expected<topic_config> topic_table::apply_one(const drop_topic& change, wall_time_ms now) {
   if (auto refused = check_drop(change.topic)) return refused;
-  auto known = topics_.find(change.topic);
-  auto dropped = std::move(known->second);
-  topics_.erase(known);
+  auto dropped = *find(change.topic);
+  topics_.erase(change.topic);
   advance(now);
   mark_adopted(version_.timestamp);
   return dropped;
@@ -339,23 +338,29 @@ caf::expected<topic_config> topic_table::apply_one(const end_adoption&, wall_tim
     mark_adopted(0);
     advance(now);
   }
-  return topics_.at({config_.broker_cluster_name});
+  return *find({config_.broker_cluster_name});
 }
 
 caf::expected<topic_config> topic_table::apply_one(const use_settings& change, wall_time_ms now) {
-  *this = topic_table{change.config, version_, std::move(topics_), now};
-  return topics_.at({config_.broker_cluster_name});
+  config_ = change.config;
+  add_system_topics(now);
+  return *find({config_.broker_cluster_name});
 }
 
 void topic_table::mark_adopted(wall_time_ms deletion) {
-  auto mark = topics_.find({config_.broker_cluster_name});
-  if (mark != topics_.end()) mark->second.attributes[adopted_attribute] = std::to_string(deletion);
+  if (const auto* mark = find({config_.broker_cluster_name}))
+    set_attribute(*mark, adopted_attribute, std::to_string(deletion));
+}
+
+void topic_table::set_attribute(topic_config topic, const std::string& name, std::string value) {
+  topic.attributes[name] = std::move(value);
+  topics_.set(topic.topic, topic);
 }
 
 topic_config topic_table::insert(topic_config topic, wall_time_ms now) {
   advance(now);
   topic.created = version_.timestamp;
-  topics_.insert_or_assign(topic.topic, topic);
+  topics_.set(topic.topic, topic);
   return topic;
 }
 

@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/broker/shared/persistent_map.hpp"
 #include "config/broker_config.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/errors.hpp"
@@ -57,6 +58,11 @@ using topic_change = std::variant<set_topic, auto_create_topic, renew_topic, dro
 /// no permissions either, so that an earlier release accepts no message for it.
 bool awaits_deletion(const topic_config& topic);
 
+using topic_map = persistent_map<topic_name, topic_config>;
+
+/// Sorted by name.
+std::vector<topic_config> topics_in(const topic_map& topics);
+
 /// The topics of one broker. A value: a copy can be changed, saved, and then take the old one's
 /// place.
 class topic_table {
@@ -100,8 +106,8 @@ public:
   const data_version& version() const { return version_; }
   std::size_t size() const { return topics_.size(); }
   /// The whole table, sorted by name.
-  std::vector<topic_config> all() const;
-  const std::map<topic_name, topic_config>& by_name() const { return topics_; }
+  std::vector<topic_config> all() const { return topics_in(topics_); }
+  const topic_map& by_name() const { return topics_; }
 
 private:
   caf::expected<topic_config> apply_one(const set_topic& change, wall_time_ms now);
@@ -112,13 +118,15 @@ private:
   caf::expected<topic_config> apply_one(const adopt_topic& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const end_adoption& change, wall_time_ms now);
   caf::expected<topic_config> apply_one(const use_settings& change, wall_time_ms now);
+  void add_system_topics(wall_time_ms now);
+  void set_attribute(topic_config topic, const std::string& name, std::string value);
   void mark_adopted(wall_time_ms deletion);
   topic_config insert(topic_config topic, wall_time_ms now);
   void advance(wall_time_ms now);
 
   broker_config config_;
   data_version version_;
-  std::map<topic_name, topic_config> topics_;
+  topic_map topics_;
 };
 
 } // namespace cafmq

@@ -7,12 +7,17 @@ namespace cafmq {
 void topic_watch_table::remove(watcher who) {
   auto known = watchers_.find(who);
   if (known == watchers_.end()) return;
-  for (const auto& topic : known->second) {
-    auto found = topics_.find(topic);
-    found->second.watchers.erase(who);
-    if (found->second.watchers.empty()) topics_.erase(found);
-  }
+  for (const auto& topic : known->second)
+    unwatch(who, topic);
   watchers_.erase(known);
+}
+
+void topic_watch_table::unwatch(watcher who, const topic_name& topic) {
+  const auto found = topics_.find(topic);
+  found->second.watchers.erase(who);
+  if (!found->second.watchers.empty()) return;
+  topics_.erase(found);
+  names_.erase(topic);
 }
 
 std::vector<topic_watch_table::news> topic_watch_table::own_changed(const topic_name& topic,
@@ -56,13 +61,6 @@ std::vector<message_queue> topic_watch_table::queues(const topic_name& topic) co
   return result;
 }
 
-std::vector<topic_name> topic_watch_table::topics() const {
-  std::vector<topic_name> result;
-  for (const auto& [topic, known] : topics_)
-    result.push_back(topic);
-  return result;
-}
-
 std::vector<topic_name>
 topic_watch_table::replace(watcher who, const std::vector<topic_name>& topics, watched& result) {
   std::set<topic_name> wanted(topics.begin(), topics.end());
@@ -72,15 +70,14 @@ topic_watch_table::replace(watcher who, const std::vector<topic_name>& topics, w
     if (watched_before.contains(topic)) continue;
     added.push_back(topic);
     auto [found, is_first] = topics_.try_emplace(topic);
-    if (is_first) result.first_wanted.push_back(topic);
+    if (is_first) {
+      result.first_wanted.push_back(topic);
+      names_.set(topic, {});
+    }
     found->second.watchers.insert(who);
   }
-  for (const auto& topic : watched_before) {
-    if (wanted.contains(topic)) continue;
-    auto found = topics_.find(topic);
-    found->second.watchers.erase(who);
-    if (found->second.watchers.empty()) topics_.erase(found);
-  }
+  for (const auto& topic : watched_before)
+    if (!wanted.contains(topic)) unwatch(who, topic);
   watched_before = std::move(wanted);
   if (watched_before.empty()) watchers_.erase(who);
   return added;

@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <variant>
 #include <vector>
 
+#include "actors/broker/shared/persistent_map.hpp"
 #include "messages/storing.hpp"
 #include "messages/topic.hpp"
 
@@ -52,8 +54,8 @@ public:
   /// All queues of a watched topic that can be read, sorted.
   std::vector<message_queue> queues(const topic_name& topic) const;
 
-  /// Watched topics, sorted.
-  std::vector<topic_name> topics() const;
+  /// Those that are watched. A copy is a cheap snapshot.
+  const persistent_map<topic_name, std::monostate>& topics() const { return names_; }
   std::size_t size() const { return topics_.size(); }
 
 private:
@@ -64,10 +66,12 @@ private:
   };
   std::vector<topic_name> replace(watcher who, const std::vector<topic_name>& topics,
                                   watched& result);
+  void unwatch(watcher who, const topic_name& topic);
   std::vector<news> tell(const topic_name& topic) const;
 
   broker_name own_;
   std::map<topic_name, entry> topics_;
+  persistent_map<topic_name, std::monostate> names_; ///< the keys of `topics_`
   std::map<watcher, std::set<topic_name>> watchers_;
 };
 

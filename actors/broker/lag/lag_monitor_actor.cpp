@@ -239,6 +239,15 @@ void stop(pointer self, caf::error why) {
   self->quit(std::move(why));
 }
 
+/// Observers and later changes wait in the mailbox until the last page.
+void take_pages(pointer self, const lag_facts_changed& page) {
+  take_facts(self->state, page);
+  if (!page.rest.wants_any()) return;
+  self->request(self->state.parts.broker, caf::infinite, page.rest)
+    .await([=](const lag_facts_changed& next) { take_pages(self, next); },
+           [=](caf::error& why) { stop(self, std::move(why)); });
+}
+
 inbox::behavior_type lag_monitor_actor(pointer self, lag_monitor_parts parts) {
   make_safe(self);
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
@@ -259,7 +268,7 @@ inbox::behavior_type lag_monitor_actor(pointer self, lag_monitor_parts parts) {
                    request.group.value.empty() ? as_report_of_all : as_report_of_one);
     },
     [=](const get_lag_snapshot& request) { return serve(self, {}, request, as_snapshot); },
-    [=](const lag_facts_changed& changes) { take_facts(self->state, changes); },
+    [=](const lag_facts_changed& changes) { take_pages(self, changes); },
     [=](continue_query due) { advance_query(self, due.id); },
     [=](query_overdue due) { end_or_extend(self, due); },
     [=](continue_counting) { count_next(self); },

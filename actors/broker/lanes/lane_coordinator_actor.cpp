@@ -69,7 +69,9 @@ caf::error lane_coordinator::check_change(const update_group& change,
   auto* const self = state_.get();
   const auto& group = change.group;
   if (wanted.attributes.empty() && self->table.families().empty()) return {};
-  const auto conflict = lane_conflict(self->table.families(), self->broker.groups(), group, wanted);
+  const auto lane = lane_in(wanted);
+  const auto conflict = lane_conflict(self->table.families(), group, wanted,
+                                      lane ? self->broker.settings_of(lane->parent) : nullptr);
   if (conflict.empty()) return {};
   return make_error(errc::invalid_parameter,
                     "group " + group.value + " was not changed: " + conflict);

@@ -4,8 +4,7 @@
 
 namespace cafmq {
 
-lane_families lane_table::update(const std::map<group_name, group_settings>& groups,
-                                 std::set<group_name> changed) {
+lane_families lane_table::update(const group_map& groups, std::set<group_name> changed) {
   std::set<group_name> visited;
   std::map<group_name, group_settings> concerned;
   std::map<group_name, group_name> parents;
@@ -15,10 +14,10 @@ lane_families lane_table::update(const std::map<group_name, group_settings>& gro
     if (!visited.insert(group).second) continue;
     before.insert(families_.extract(group));
     if (auto former = related_.extract(group)) changed.merge(former.mapped());
-    const auto settings = groups.find(group);
-    if (settings == groups.end()) continue;
-    concerned.insert(*settings);
-    if (const auto lane = lane_in(settings->second)) {
+    const auto* settings = groups.find(group);
+    if (settings == nullptr) continue;
+    concerned.emplace(group, *settings);
+    if (const auto lane = lane_in(*settings)) {
       parents.emplace(group, lane->parent);
       changed.insert(lane->parent);
     }

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "actors/broker/shared/group_map.hpp"
 #include "actors/rules/lane_family.hpp"
 
 namespace cafmq {
@@ -12,8 +13,7 @@ class lane_table {
 public:
   /// `changed`: the groups that were added, changed or removed since the last call. Returns the
   /// former family of each group whose family has changed, or null if it had none.
-  lane_families update(const std::map<group_name, group_settings>& groups,
-                       std::set<group_name> changed);
+  lane_families update(const group_map& groups, std::set<group_name> changed);
 
   const lane_families& families() const { return families_; }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/layouts/layout_state_actor.hpp"
+#include "actors/broker/shared/step_limit.hpp"
 #include "actors/support/log.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
@@ -128,31 +129,55 @@ void begin_layout_round(pointer self, const ordered_pointer& topic) {
   });
 }
 
+void check_next_shares(pointer self, std::size_t count) {
+  count = std::min(count, self->topics.size());
+  const auto rest = count - std::min(count, entries_per_step);
+  for (auto next = self->topics.upper_bound(self->last_checked); count > rest; --count, ++next) {
+    if (next == self->topics.end()) next = self->topics.begin();
+    self->last_checked = next->first;
+    if (needs_round(self, next->second)) want_round(self, next->second);
+  }
+  self->is_checking = rest > 0;
+  if (rest > 0) call_later(self, {}, [=] { check_next_shares(self, rest); });
+}
+
+void check_settled_from(pointer self, const topic_name& first,
+                        const std::function<void(bool)>& then) {
+  bool are_settled = true;
+  const auto next = visit_slice(self->topics, std::optional{first}, [&](const auto& one) {
+    are_settled &= !needs_round(self, one.second);
+  });
+  if (!next || !are_settled) return then(are_settled);
+  call_later(self, {}, [=, rest = *next] { check_settled_from(self, rest, then); });
+}
+
 /// A topic that changes is checked at once. So a tick checks all only if the broker has changed, or
 /// is being drained.
 void check_shares(pointer self) {
   constexpr std::size_t topics_per_tick = 128;
+  if (self->is_checking) return;
   topic_config any;
   any.perm = permission::read_write;
   const std::pair current{self->broker.duty(), self->ports.is_writable(any)};
   auto count = self->topics.size();
   if (std::exchange(self->checked_as, current) == current && self->broker.config().drain_to.empty())
     count = std::min(count, topics_per_tick);
-  for (auto next = self->topics.upper_bound(self->last_checked); count > 0; --count, ++next) {
-    if (next == self->topics.end()) next = self->topics.begin();
-    self->last_checked = next->first;
-    if (needs_round(self, next->second)) want_round(self, next->second);
-  }
+  check_next_shares(self, count);
 }
 
 /// The first topic with a problem is compared until it has none.
 void report_layout_problem(pointer self) {
   std::string text;
-  std::erase_if(self->with_problem, [&](const topic_name& name) {
-    return !self->topics.contains(name) || self->topics.at(name)->problem.empty();
-  });
-  for (const auto& name : self->with_problem) {
-    const auto& topic = self->topics.at(name);
+  auto& names = self->with_problem;
+  auto next = names.begin();
+  for (std::size_t i = 0; i < entries_per_step && next != names.end(); ++i) {
+    const auto found = self->topics.find(*next);
+    if (found == self->topics.end() || found->second->problem.empty()) {
+      next = names.erase(next);
+      continue;
+    }
+    ++next;
+    const auto& [name, topic] = *found;
     if (!leads_topic(self, topic)) continue;
     if (topic->idle_rounds == layout_rest_doublings)
       text = "FIFO topic " + name.value + " " + topic->problem;
@@ -231,10 +256,8 @@ void layout_coordinator::tend() {
   want_round(self, next->second);
 }
 
-bool layout_coordinator::are_settled() const {
-  auto* const self = state_.get();
-  return std::ranges::none_of(
-    self->topics, [&](const auto& one) { return layouts::needs_round(self, one.second); });
+void layout_coordinator::check_settled(const std::function<void(bool)>& then) {
+  layouts::check_settled_from(state_.get(), {}, then);
 }
 
 caf::error layout_coordinator::check_send(const send_batch& batch) {

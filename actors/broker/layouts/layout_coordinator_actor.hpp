@@ -59,7 +59,7 @@ public:
   /// Null also while one of the topic's brokers cannot keep a layout.
   const layout_record* record_in_force(const topic_name& name) const;
   /// Whether the other brokers have adopted this one's present share of each topic.
-  bool are_settled() const;
+  void check_settled(const std::function<void(bool)>& then);
   /// A layout error, unless the sender has used the agreed layout or none.
   caf::error check_send(const send_batch& batch);
 

@@ -40,6 +40,7 @@ struct coordinator_state {
   std::map<topic_name, ordered_pointer> topics{};
   std::set<topic_name> with_problem{}; ///< and some that have none any more
   topic_name last_checked{};
+  bool is_checking = false;                  ///< a further slice follows
   std::pair<broker_duty, bool> checked_as{}; ///< the role, and whether the broker was writable
   topic_name last_compared{};
   std::uint32_t ticks = 0;

@@ -29,14 +29,26 @@ struct find_group_actor {
 struct found_group_actor {
   publishing_group_handle actor;
 };
-using lag_host_handle = typed_handle<found_group_actor(find_group_actor)>;
+
+/// To the broker: where the next page of each table begins; nullopt: that table is complete.
+/// Response: `lag_facts_changed`.
+struct get_lag_facts {
+  std::optional<group_name> consumers{}, producers{};
+  std::optional<topic_name> topics{};
+
+  bool wants_any() const { return consumers || producers || topics; }
+};
 
 /// The broker to the monitor. An empty value means that the group or topic is gone.
 struct lag_facts_changed {
   std::map<group_name, std::optional<lag_group_facts>> consumers{};
   std::map<group_name, producer_group_handle> producers{};
   std::map<topic_name, std::optional<lag_topic_facts>> topics{};
+  get_lag_facts rest{}; ///< the monitor fetches it before it serves an observer
 };
+
+using lag_host_handle =
+  typed_handle<found_group_actor(find_group_actor), lag_facts_changed(get_lag_facts)>;
 
 using lag_monitor_handle = typed_handle<group_list(list_groups), group_description(describe_group),
                                         encoded_lag_report(get_lag), lag_snapshot(get_lag_snapshot),
@@ -48,4 +60,5 @@ CAFMQ_LOCAL_MESSAGE(cafmq::publish_group)
 CAFMQ_LOCAL_MESSAGE(cafmq::group_publication)
 CAFMQ_LOCAL_MESSAGE(cafmq::find_group_actor)
 CAFMQ_LOCAL_MESSAGE(cafmq::found_group_actor)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_lag_facts)
 CAFMQ_LOCAL_MESSAGE(cafmq::lag_facts_changed)

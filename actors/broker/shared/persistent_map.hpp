@@ -2,67 +2,138 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
-#include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace cafmq {
 
-/// A hash table of names whose copies share their immutable buckets. A copy costs at most 256
-/// pointers, and another thread may read it while the original changes.
-template <class Value>
+/// A sorted map whose copies share their immutable leaves. A copy costs one pointer per leaf, and
+/// another thread may read it while the original changes.
+///
+/// Any change invalidates iterators. A pointer to a value is valid until its key is set or erased.
+template <class Key, class Value>
 class persistent_map {
 public:
-  std::size_t size() const { return size_; }
+  using value_type = std::pair<const Key, Value>;
 
-  const Value* find(std::string_view key) const {
-    const auto found = buckets_.find(bucket_of(key));
-    if (found == buckets_.end()) return nullptr;
-    const auto at = std::ranges::lower_bound(*found->second, key, {}, key_of);
-    return at != found->second->end() && key_of(*at) == key ? &(*at)->second : nullptr;
+private:
+  using entry = std::shared_ptr<const value_type>;
+  using leaf = std::vector<entry>; ///< never empty
+  using leaf_list = std::vector<std::shared_ptr<const leaf>>;
+
+public:
+  class iterator {
+  public:
+    using value_type = persistent_map::value_type;
+    using difference_type = std::ptrdiff_t;
+
+    iterator() = default;
+    iterator(typename leaf_list::const_iterator in, std::size_t index) : leaf_(in), index_(index) {}
+
+    const value_type& operator*() const { return *(**leaf_)[index_]; }
+    const value_type* operator->() const { return &**this; }
+    iterator& operator++() {
+      if (++index_ == (*leaf_)->size()) *this = {leaf_ + 1, 0};
+      return *this;
+    }
+    iterator& operator--() {
+      if (index_ == 0) index_ = (*--leaf_)->size();
+      --index_;
+      return *this;
+    }
+    iterator operator++(int) { return std::exchange(*this, ++iterator{*this}); }
+    bool operator==(const iterator&) const = default;
+
+  private:
+    typename leaf_list::const_iterator leaf_{};
+    std::size_t index_ = 0;
+  };
+
+  persistent_map() = default;
+  explicit persistent_map(std::map<Key, Value> all) : size_(all.size()) {
+    std::shared_ptr<leaf> last;
+    for (auto& one : all) {
+      if (!last || last->size() == leaf_size_max)
+        leaves_.push_back(last = std::make_shared<leaf>());
+      last->push_back(std::make_shared<value_type>(std::move(one)));
+    }
   }
 
-  /// In no particular order.
-  std::vector<std::string_view> keys() const {
-    std::vector<std::string_view> result;
+  std::size_t size() const { return size_; }
+  iterator begin() const { return {leaves_.begin(), 0}; }
+  iterator end() const { return {leaves_.end(), 0}; }
+
+  template <class Name = Key>
+  iterator lower_bound(const Name& key) const {
+    const auto in = leaf_for(leaves_, key);
+    if (in == leaves_.end()) return end();
+    return {in, static_cast<std::size_t>(entry_for(**in, key) - (*in)->begin())};
+  }
+  template <class Name = Key>
+  const Value* find(const Name& key) const {
+    const auto at = lower_bound(key);
+    return at != end() && at->first == key ? &at->second : nullptr;
+  }
+  bool contains(const Key& key) const { return find(key) != nullptr; }
+
+  std::vector<Key> keys() const {
+    std::vector<Key> result;
     result.reserve(size_);
-    for (const auto& [number, entries] : buckets_)
-      for (const auto& one : *entries)
-        result.push_back(key_of(one));
+    for (const auto& one : *this)
+      result.push_back(one.first);
     return result;
   }
 
-  void set(const std::string& key, Value value) {
-    replace(key, std::make_shared<std::pair<std::string, Value>>(key, std::move(value)));
+  const Value& set(Key key, Value value) {
+    const auto next = std::make_shared<value_type>(std::move(key), std::move(value));
+    replace(next->first, next);
+    return next->second;
   }
-  void erase(std::string_view key) { replace(key, nullptr); }
+  /// Whether there was such a key.
+  bool erase(const Key& key) {
+    if (!contains(key)) return false;
+    replace(key, nullptr);
+    return true;
+  }
+
+  friend bool operator==(const persistent_map& one, const persistent_map& other) {
+    return one.leaves_ == other.leaves_ || std::ranges::equal(one, other);
+  }
 
 private:
-  using entry = std::shared_ptr<const std::pair<std::string, Value>>;
-  using bucket = std::vector<entry>; ///< sorted
+  static constexpr std::size_t leaf_size_max = 128;
 
-  static std::string_view key_of(const entry& one) { return one->first; }
-  static std::uint8_t bucket_of(std::string_view key) {
-    return static_cast<std::uint8_t>(std::hash<std::string_view>{}(key));
+  /// The first one that does not end before the key.
+  static auto leaf_for(auto& leaves, const auto& key) {
+    return std::ranges::partition_point(leaves,
+                                        [&](const auto& one) { return one->back()->first < key; });
+  }
+  static auto entry_for(auto& entries, const auto& key) {
+    return std::ranges::partition_point(entries,
+                                        [&](const entry& one) { return one->first < key; });
   }
 
-  void replace(std::string_view key, entry next) {
-    auto& shared = buckets_[bucket_of(key)];
-    auto entries = shared ? *shared : bucket{};
-    size_ -= entries.size();
-    auto at = std::ranges::lower_bound(entries, key, {}, key_of);
-    if (at != entries.end() && key_of(*at) == key) at = entries.erase(at);
+  void replace(const Key& key, entry next) {
+    auto in = leaf_for(leaves_, key);
+    if (in == leaves_.end())
+      in = leaves_.empty() ? leaves_.insert(in, std::make_shared<leaf>()) : in - 1;
+    auto entries = **in;
+    auto at = entry_for(entries, key);
+    if (at != entries.end() && (*at)->first == key) at = entries.erase(at);
     if (next) entries.insert(at, std::move(next));
-    size_ += entries.size();
-    shared = std::make_shared<bucket>(std::move(entries));
+    size_ = size_ + entries.size() - (*in)->size();
+    if (entries.empty()) return static_cast<void>(leaves_.erase(in));
+    if (entries.size() > leaf_size_max) {
+      const auto middle = entries.begin() + leaf_size_max / 2;
+      in = leaves_.insert(in, std::make_shared<leaf>(entries.begin(), middle)) + 1;
+      entries.erase(entries.begin(), middle);
+    }
+    *in = std::make_shared<leaf>(std::move(entries));
   }
 
-  std::map<std::uint8_t, std::shared_ptr<const bucket>> buckets_;
+  leaf_list leaves_;
   std::size_t size_ = 0;
 };
 

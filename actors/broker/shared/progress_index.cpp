@@ -30,9 +30,15 @@ void reindex_group(progress_index::groups_by_topic& index, const group_name& gro
                    const indexed_topics& before, const indexed_topics& after) {
   const auto update = [&](std::string_view topic) {
     const auto* known = index.find(topic);
-    auto groups = known != nullptr ? *known : persistent_map<std::monostate>{};
-    after.contains(topic) ? groups.set(group.value, {}) : groups.erase(group.value);
-    groups.size() > 0 ? index.set(std::string{topic}, std::move(groups)) : index.erase(topic);
+    auto groups = known != nullptr ? *known : progress_index::group_set{};
+    if (after.contains(topic))
+      groups.set(group.value, {});
+    else
+      groups.erase(group.value);
+    if (groups.size() > 0)
+      index.set(std::string{topic}, std::move(groups));
+    else
+      index.erase(std::string{topic});
   };
   for (const auto topic : before)
     if (!after.contains(topic)) update(topic);
@@ -74,14 +80,22 @@ std::vector<const group_progress*> progress_index::poppers_of(const topic_name& 
   return groups_in(poppers_, topic);
 }
 
+std::vector<std::string_view> progress_index::popped_topics() const {
+  std::vector<std::string_view> result;
+  result.reserve(poppers_.size());
+  for (const auto& [topic, groups] : poppers_)
+    result.emplace_back(topic);
+  return result;
+}
+
 std::vector<const group_progress*> progress_index::groups_in(const groups_by_topic& index,
                                                              const topic_name& topic) const {
   const auto* names = index.find(topic.value);
   if (names == nullptr) return {};
   std::vector<const group_progress*> result;
   result.reserve(names->size());
-  for (const auto name : names->keys())
-    result.push_back(find(name));
+  for (const auto& one : *names)
+    result.push_back(find(one.first));
   return result;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -19,20 +20,21 @@ public:
 
   std::size_t size() const { return groups_.size(); }
   const group_progress* find(std::string_view group) const { return groups_.find(group); }
-  /// The groups that have an offset in the topic, in no particular order.
+  /// The groups that have an offset in the topic, sorted by name.
   std::vector<const group_progress*> readers_of(const topic_name& topic) const;
   /// Likewise, those that have open or unsaved pops in it.
   std::vector<const group_progress*> poppers_of(const topic_name& topic) const;
-  std::vector<std::string_view> popped_topics() const { return poppers_.keys(); }
+  std::vector<std::string_view> popped_topics() const;
 
-  using groups_by_topic = persistent_map<persistent_map<std::monostate>>;
+  using group_set = persistent_map<std::string, std::monostate>;
+  using groups_by_topic = persistent_map<std::string, group_set>;
 
 private:
   void index_topics(const group_progress& next);
   std::vector<const group_progress*> groups_in(const groups_by_topic& index,
                                                const topic_name& topic) const;
 
-  persistent_map<group_progress> groups_;
+  persistent_map<std::string, group_progress> groups_;
   groups_by_topic readers_;
   groups_by_topic poppers_;
 };

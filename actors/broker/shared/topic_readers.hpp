@@ -17,9 +17,11 @@ public:
     if (topics.insert(topic).second) groups_[topic].insert(group);
     return topics.size();
   }
-  std::set<topic_name> topics_of(const group_name& group) const {
+  /// Valid until the next change.
+  const std::set<topic_name>& topics_of(const group_name& group) const {
+    static const std::set<topic_name> none;
     const auto found = topics_.find(group);
-    return found == topics_.end() ? std::set<topic_name>{} : found->second;
+    return found == topics_.end() ? none : found->second;
   }
   std::set<group_name> groups_of(const topic_name& topic) const {
     const auto found = groups_.find(topic);

@@ -66,12 +66,12 @@ TEST_CASE("topic_watch_table: a new list replaces the old one, and the last watc
   auto watched = table.watch(1, {{"bills"}, {"news"}}, own(1));
   CHECK(watched.now.size() == 1);
   CHECK(watched.first_wanted == std::vector<topic_name>{{"news"}});
-  CHECK(table.topics() == std::vector<topic_name>{{"bills"}, {"news"}});
+  CHECK(table.topics().keys() == std::vector<topic_name>{{"bills"}, {"news"}});
   table.watch(2, {{"bills"}}, own(1));
   table.remove(1);
-  CHECK(table.topics() == std::vector<topic_name>{{"bills"}});
+  CHECK(table.topics().keys() == std::vector<topic_name>{{"bills"}});
   table.watch(2, {}, own(1));
-  CHECK(table.topics().empty());
+  CHECK(table.topics().keys().empty());
   CHECK(table.route_learned({orders, {at("a", 1)}, {}}).empty());
 }
 

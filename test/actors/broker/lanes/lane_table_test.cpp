@@ -20,7 +20,7 @@ TEST_CASE("lane_table: after any three changes it has the families of all groups
       else if (step / 3 > 0)
         groups[group].attributes[lane_parent_attribute] = names[(step + step / 3) % 3].value;
       auto before = table.families();
-      const auto changed = table.update(groups, {group});
+      const auto changed = table.update(group_map{groups}, {group});
       auto after = table.families(), expected = families_in(groups, {});
       for (const auto& name : names) {
         REQUIRE(changed.contains(name) == (before[name] != after[name]));
@@ -37,8 +37,8 @@ TEST_CASE("lane_table: a change does not read the groups of other families") {
   groups[first].attributes[lane_parent_attribute] = "billing";
   groups[second].attributes[lane_parent_attribute] = "shipping";
   lane_table table;
-  CHECK(table.update(groups, {first, second}).size() == 4);
-  CHECK(table.update(groups, {first}).empty());
+  CHECK(table.update(group_map{groups}, {first, second}).size() == 4);
+  CHECK(table.update(group_map{groups}, {first}).empty());
   CHECK(table.update({}, {first}).size() == 2);
   CHECK(table.families().contains(second));
 }
