@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <iterator>
 #include <utility>
 
 #include "config/planted_bug.hpp"
@@ -154,10 +155,18 @@ bool metadata_history::is_truncated() const {
 metadata_history::progress metadata_history::catch_up(metadata_tables& tables) {
   progress done;
   if (!has_log() || is_leading_ || planted(bug::skip_logged_metadata)) return done;
+  const bool was_exact = is_exact_;
   if (!master_snapshot_ || (is_exact_ && apply_new(tables, done))) return done;
   if (newest_snapshot(log_) < *master_snapshot_) return done;
+  // The master's periodic snapshots change little, so the broker gets only the differences.
+  const bool compares = was_exact && !is_truncated();
+  auto former = compares ? tables.definitions() : metadata_tables::definition_tables{};
   // A gap stays until the log is repaired or has another snapshot; the next call tries again.
   done.is_replayed = replay_into(tables);
+  if (!done.is_replayed) return done;
+  done.lists_definitions = compares;
+  if (compares)
+    std::ranges::move(tables.changes_since(std::move(former)), std::back_inserter(done.entries));
   return done;
 }
 

@@ -77,6 +77,7 @@ public:
     bool is_replayed = false;  ///< anything may have changed
     metadata_change entries{}; ///< else these were applied
     std::size_t bytes = 0;
+    bool lists_definitions = true; ///< `entries` has all changes of topics and groups
   };
   /// Applies new records, and undoes those that the log has lost.
   progress catch_up(metadata_tables& tables);

@@ -220,11 +220,11 @@ void catch_up(pointer self) {
   if (done.is_replayed) {
     note_replayed(self);
     if (!had_mark) flush(self); // else the next start would take the files for newer than the log
-    return announce_tables(self);
   }
+  if (!done.lists_definitions) return announce_tables(self);
   metadata_learned learned;
   for (auto& entry : done.entries) {
-    note_applied(self, entry);
+    if (!done.is_replayed) note_applied(self, entry);
     if (auto* topics = std::get_if<topic_changes>(&entry))
       learned.topics.push_back(std::move(*topics));
     else if (auto* groups = std::get_if<group_changes>(&entry))

@@ -57,6 +57,10 @@ public:
   void set_log_epoch(std::int64_t epoch) { log_epoch_ = epoch; }
   /// Applied to empty tables, it gives these.
   metadata_change snapshot() const;
+  using definition_tables = std::pair<topics_document, groups_document>;
+  definition_tables definitions() const { return {topics_, groups_}; }
+  /// What leads from those topics and groups to these.
+  metadata_change changes_since(definition_tables former) const;
   topic_changes changes_to(const save_topics& all) const;
   pop_changes changes_to(const save_popped& wanted, wall_time_ms now) const;
   /// With the next version, and no groups yet.

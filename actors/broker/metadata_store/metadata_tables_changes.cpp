@@ -88,6 +88,20 @@ void change(groups_document& table, const group_changes& changes) {
     table.groups.insert_or_assign(group, settings);
 }
 
+/// Reports the entries that are new or different, and returns the names that are gone.
+template <class Name, class Value>
+std::vector<Name> compare_tables(std::map<Name, Value> before, const std::map<Name, Value>& after,
+                                 const auto& on_changed) {
+  for (const auto& one : after)
+    if (const auto known = before.extract(one.first); known.empty() || known.mapped() != one.second)
+      on_changed(one);
+  std::vector<Name> removed;
+  removed.reserve(before.size());
+  for (const auto& [name, value] : before)
+    removed.push_back(name);
+  return removed;
+}
+
 } // namespace
 
 bool metadata_tables::apply(const metadata_entry& entry) {
@@ -174,13 +188,23 @@ pop_changes metadata_tables::changes_to(const save_popped& wanted, wall_time_ms 
 
 topic_changes metadata_tables::changes_to(const save_topics& all) const {
   topic_changes result{all.version};
-  auto gone = topics_.topics;
+  std::map<topic_name, topic_config> wanted;
   for (const auto& topic : all.topics)
-    if (const auto known = gone.extract(topic.topic); known.empty() || known.mapped() != topic)
-      result.changed.push_back(topic);
-  for (const auto& [name, topic] : gone)
-    result.removed.push_back(name);
+    wanted.insert_or_assign(wanted.end(), topic.topic, topic);
+  result.removed = compare_tables(topics_.topics, wanted,
+                                  [&](const auto& one) { result.changed.push_back(one.second); });
   return result;
+}
+
+metadata_change metadata_tables::changes_since(definition_tables former) const {
+  topic_changes of_topics{topics_.version};
+  of_topics.removed =
+    compare_tables(std::move(former.first.topics), topics(),
+                   [&](const auto& one) { of_topics.changed.push_back(one.second); });
+  group_changes of_groups{groups_.version};
+  of_groups.removed = compare_tables(std::move(former.second.groups), groups(),
+                                     [&](const auto& one) { of_groups.changed.insert(one); });
+  return {std::move(of_topics), std::move(of_groups)};
 }
 
 group_changes metadata_tables::next_group_changes(wall_time_ms now) const {

@@ -110,6 +110,30 @@ void change_at_random(replica& master, std::mt19937& random) {
   }
 }
 
+TEST_CASE("metadata_history: a slave reports only what a snapshot changes") {
+  replica master, slave;
+  master.lead();
+  for (const auto* name : {"kept", "removed"})
+    master.add_topic(name);
+  master.change(group_changes{{1, 0}, {{{"kept"}, {}}, {{"removed"}, {}}}});
+  slave.follow(master);
+  slave.records = master.records;
+  CHECK_FALSE(slave.history.catch_up(slave.tables).lists_definitions);
+
+  master.history.note_unlogged();
+  const metadata_change changes{
+    topic_changes{{9, 0}, {{.topic = {"new"}, .attributes = {}}}, {{"removed"}}},
+    group_changes{{2, 0}, {{{"new"}, {}}}, {{"removed"}}}};
+  for (const auto& one : changes)
+    master.change(one);
+  master.append();
+  slave.records = master.records;
+  const auto done = slave.history.catch_up(slave.tables);
+  CHECK(done.is_replayed);
+  CHECK(done.lists_definitions);
+  CHECK(encode_metadata_change(done.entries) == encode_metadata_change(changes));
+}
+
 TEST_CASE("D28 metadata_history: through any failovers, a replica has the tables of its log") {
   for (std::uint32_t seed = 0; seed < 40; ++seed) {
     CAPTURE(seed);
