@@ -59,7 +59,7 @@ public:
     if (done) done = check_against_manifest(*paths);
     if (done) done = mark_identity();
     if (!done) return done.error();
-    add_manifest(std::move(*queues));
+    add_manifest(*queues);
     result_.files.push_back(snapshot_file::generated("abort", "backup"));
     return std::move(result_);
   }
@@ -218,7 +218,7 @@ private:
     return caf::unit;
   }
 
-  void add_manifest(std::vector<store_checkpoint_contents::queue_range> queues) {
+  void add_manifest(const std::vector<store_checkpoint_contents::queue_range>& queues) {
     auto manifest = manifest_.value_or(store_manifest{});
     // D24: the broker's own mark can be a minute old. A replica gives up what lies after it to any
     // master, also to one that was elected with an empty store.
@@ -227,7 +227,8 @@ private:
     manifest.oldest_modified = 0;
     manifest.fingerprint = "backup";
     manifest.synced = {};
-    manifest.synced.queues = std::move(queues);
+    for (const auto& one : queues)
+      manifest.synced.queues.set(one.queue, one);
     result_.files.push_back(snapshot_file::generated(manifest_path, write_manifest(manifest)));
   }
 

@@ -240,12 +240,15 @@ struct tier_stage : retention_stage {
          const auto more = master.view()->read_retained(from, master.begin());)
       from = *store->append_retained(more->bytes.span());
   }
-  void copy_log_from(message_store& master) {
+  void copy_records_from(message_store& master) {
     while (store->end() < master.end()) {
       REQUIRE(store->append_copy(*master.view()->read_log(store->end(), 4'096), now));
       REQUIRE(store->commit());
       store->publish(now);
     }
+  }
+  void copy_log_from(message_store& master) {
+    copy_records_from(master);
     store->refresh_catalog();
   }
 };

@@ -203,7 +203,7 @@ caf::expected<copy_appended> commit_log_state::append(const log_piece& piece) {
     if (!written) done = written;
   }
   tell_advanced(store().confirm(piece.confirmed));
-  if (parts.tier) store().refresh_catalog();
+  if (parts.tier && !refresh_large_catalog()) store().refresh_catalog();
   if (metadata_end() != former_metadata_end) tell_metadata_store();
   tell_source(); // a master that has lost messages may come for them
   if (store().is_disk_filling()) clean();

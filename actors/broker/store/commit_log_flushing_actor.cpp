@@ -47,15 +47,33 @@ void commit_log_state::flush_tick() {
 
 void commit_log_state::flush_if_large() {
   if (!log_changes.empty()) return;
-  const bool thorough = !checkpoint && store().bytes_since_checkpoint() > checkpoint_bytes_max;
+  // While a checkpoint waits for the flusher, its listing keeps up with the writes.
+  const bool is_listed = listing == listing_phase::complete;
+  if (is_listed) store().continue_listing(entries_per_step);
+  const bool thorough =
+    is_listed || (!checkpoint && store().bytes_since_checkpoint() > checkpoint_bytes_max);
   if (thorough || store().unsynced_bytes() > unsynced_bytes_max) flush(thorough);
+}
+
+void commit_log_state::list_queues() {
+  listing =
+    store().continue_listing(entries_per_step) ? listing_phase::running : listing_phase::complete;
+  if (listing == listing_phase::complete) return;
+  self->send(self, posted_task{[this] {
+               if (ending) return;
+               close_burst();
+               list_queues();
+               if (listing == listing_phase::complete && log_changes.empty()) flush(true);
+             }});
 }
 
 /// A checkpoint of thousands of queues takes many seconds, and no sync of the log may wait for it.
 /// So the flusher does only the log's part of a thorough flush, and the checkpointer does the rest.
 void commit_log_state::flush(bool thorough) {
   if (under_way || ending || store().has_burst() || store().is_broken()) return;
-  thorough &= !checkpoint;
+  if (thorough && !checkpoint && listing == listing_phase::none) list_queues();
+  thorough = listing == listing_phase::complete;
+  if (thorough) listing = listing_phase::none;
   log_flush_due = now() + config.flush_commit_log_thorough_interval;
   if (thorough) thorough_due = now() + config.flush_consume_queue_thorough_interval;
   auto job = std::make_shared<const flush_job>(store().start_flush(thorough));

@@ -246,7 +246,8 @@ void commit_log_state::clean() {
   if (position_source && !consumers.is_known()) return; // a topic may keep its messages longer
   follow_settings();
   close_burst(); // under load one is always open
-  is_clean_due = sealing || !log_changes.empty() || ending || store().is_finding_starts();
+  is_clean_due = sealing || !log_changes.empty() || ending || store().is_finding_starts()
+                 || refresh_large_catalog();
   if (is_clean_due) return;
   watch_clock();
   keep_needed_segments();
@@ -319,13 +320,8 @@ void commit_log_state::continue_when_idle() {
   if (std::exchange(is_clean_due, false) && !ending) self->send(self, continue_cleaning{});
 }
 
-/// One line of each kind: an expiring segment can concern thousands of queues.
 void commit_log_state::drop(const std::vector<store_alert>& dropped) {
-  std::map<store_alert::type, store_alert> sums;
-  for (const auto& one : dropped)
-    if (const auto [sum, is_new] = sums.emplace(one.kind, one); !is_new)
-      sum->second.messages += one.messages;
-  for (const auto& [kind, sum] : sums) {
+  for (const auto& sum : dropped) {
     log::warn("messages-dropped", sum.messages, " messages are dropped: ", sum.sentence);
     alerts.add_drop(sum, now());
     store().note_drop(sum, parts.clock());

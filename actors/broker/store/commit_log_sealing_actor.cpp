@@ -69,8 +69,27 @@ void commit_log_state::remove_expired() {
   run_on_sealer(std::move(removal), [this] { move_starts(); });
 }
 
+bool commit_log_state::refresh_large_catalog() {
+  if (auto read = ending ? nullptr : store().begin_catalog_refresh())
+    make_request(self, running_file_worker(), caf::infinite, run_job{std::move(read)})
+      .then([this](const run_job&) { apply_catalog(); },
+            [this](const caf::error&) {
+              store().refresh_catalog();
+              apply_catalog();
+            });
+  return store().is_refreshing_catalog();
+}
+
+void commit_log_state::apply_catalog() {
+  if (ending) return;
+  if (store().continue_catalog_refresh(entries_per_step))
+    return self->send(self, posted_task{[this] { apply_catalog(); }});
+  continue_when_idle();
+  advance_tier();
+}
+
 void commit_log_state::advance_tier() {
-  store().refresh_catalog();
+  if (!refresh_large_catalog()) store().refresh_catalog();
   const auto contents = store().contents();
   if (!parts.tier) return report_missing_location(*contents);
   if (ending) return;

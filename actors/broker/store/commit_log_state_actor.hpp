@@ -108,6 +108,8 @@ struct commit_log_state {
 
   std::shared_ptr<const flush_job> under_way;  // what the flusher does; null: nothing
   std::shared_ptr<const flush_job> checkpoint; // the rest of a thorough flush; null: none
+  enum class listing_phase : std::uint8_t { none, running, complete };
+  listing_phase listing = listing_phase::none; // of the queues, for the next checkpoint
   log_waiters<caf::typed_response_promise<log_synced>> syncs;
   std::optional<caf::error> ending; // why this actor ends, once it is asked to
   bool refusing = false;            // what the log lines said last
@@ -176,6 +178,7 @@ struct commit_log_state {
   // Flushing.
   void flush_tick();
   void flush_if_large();
+  void list_queues();
   void flush(bool thorough);
   void finish(std::shared_ptr<const flush_job> job, const caf::error& problem);
   void start_checkpoint(const flush_job& thorough);
@@ -219,6 +222,9 @@ struct commit_log_state {
   void run_on_sealer(file_task job, const std::function<void()>& then);
   void run_sealing_if_synced();
   void remove_expired();
+  /// Returns whether a refresh is in progress. If not, `refresh_catalog` is quick.
+  bool refresh_large_catalog();
+  void apply_catalog();
   void advance_tier();
   caf::result<metadata_saved> append_catalog(const catalog_change& change);
 

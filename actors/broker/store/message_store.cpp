@@ -147,6 +147,14 @@ void message_store::in_background(file_task task) const {
   worker_ && !needs_room() ? worker_(std::move(task)) : task();
 }
 
+void message_store::walk_in_background(file_task task) const {
+  worker_&& is_large() ? worker_(std::move(task)) : in_background(std::move(task));
+}
+
+void message_store::release(std::shared_ptr<const void> table) const {
+  if (worker_ && is_large()) worker_([owned = std::move(table)]() mutable { owned = nullptr; });
+}
+
 /// What a producer may not send.
 caf::expected<void> message_store::check(const send_batch& batch) const {
   if (auto reason = refusal(); reason && (batch.topic.value != metadata_topic || copy_refusal()))
@@ -290,15 +298,13 @@ flush_job message_store::start_flush(bool thorough) {
 }
 
 void message_store::finish_flush(const flush_job& job, const caf::error& problem) {
-  auto& [unwritten, derived, manifest, listed] = *job.outcome;
+  auto& [unwritten, derived] = *job.outcome;
   is_manifest_due_ |= (problem || unwritten) && job.manifest;
   if (problem) return repair_.fail_to_sync(problem, derived);
   if (unwritten) repair_.fail(unwritten);
   const bool is_thorough = job.thorough && !unwritten; // nothing vouches for what is in memory only
-  if (listed && !is_manifest_due_) {
-    manifest_ = std::move(manifest);
-    listed_ = std::move(listed);
-  }
+  if (job.manifest && !is_manifest_due_)
+    release(std::make_shared<store_manifest>(std::exchange(manifest_, job.manifest->contents)));
   synced_ = std::max(synced_, std::min(job.log_end, visible_));
   if (is_thorough) {
     checkpoint_end_ = job.log_end;
@@ -316,10 +322,14 @@ void message_store::finish_flush(const flush_job& job, const caf::error& problem
     checkpoint_file_ = *written; // an older checkpoint only makes the next recovery longer
 }
 
+/// While an urgent round runs in slices, sends may use half of the space that is left.
+bool message_store::is_over_disk_limit() const {
+  const auto limit = contents_->config.disk_space_warning_level_ratio;
+  return disk_used_percent() > (cleaning_.is_urgent && is_large() ? (limit + 100) / 2 : limit);
+}
+
 void message_store::look_at_disk() {
-  const auto& directory = contents_->directory;
-  if (directory.keeps_messages()
-      && directory.used_percent() > contents_->config.disk_space_warning_level_ratio)
+  if ((contents_->directory.keeps_messages() || cleaning_.is_urgent) && is_over_disk_limit())
     repair_.set_disk_full(true);
 }
 

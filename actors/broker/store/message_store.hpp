@@ -12,12 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/shared/step_limit.hpp"
 #include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/indexes/earlier_send.hpp"
 #include "actors/broker/store/log/flush_job.hpp"
 #include "actors/broker/store/log/log_progress.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/log/log_writer.hpp"
+#include "actors/broker/store/recovery/checkpoint_listing.hpp"
 #include "actors/broker/store/recovery/log_healing.hpp"
 #include "actors/broker/store/recovery/store_recovery.hpp"
 #include "actors/broker/store/recovery/store_repair.hpp"
@@ -29,6 +31,7 @@
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_contents.hpp"
 #include "actors/broker/store/store_view.hpp"
+#include "actors/broker/store/tier/catalog_tracker.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
 #include "messages/producing.hpp"
@@ -161,6 +164,8 @@ public:
   /// Describes a flush, and touches no file. `thorough`: of queues and index, too. Pre: the store
   /// is not broken: a sync that succeeds says nothing of pages that an earlier one dropped.
   flush_job start_flush(bool thorough);
+  /// Before a thorough one: lists `budget` more queues for the manifest. False: none is left.
+  bool continue_listing(std::size_t budget) { return listing_.advance(*contents_, budget); }
   /// `job` was synced, or failed with `problem`. A thorough one moves the checkpoint.
   void finish_flush(const flush_job& job, const caf::error& problem);
 
@@ -178,11 +183,9 @@ public:
   std::shared_ptr<sealing_job> begin_clean(wall_time_ms now, int hour,
                                            const consumer_positions& consumers,
                                            std::optional<log_expiry> limit);
-  /// Whether sends are refused for lack of the room that the job makes.
-  bool is_clean_urgent() const {
-    return cleaning_.decision.refuse_sends
-           && (cleaning_.decision.unexpired > 0 || !contents_->directory.keeps_messages());
-  }
+  /// Whether sends are refused for lack of the room that the job makes, so that the whole round
+  /// should run before the next one arrives. A large store keeps accepting them instead.
+  bool is_clean_urgent() const { return cleaning_.is_urgent && !is_large(); }
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
@@ -207,13 +210,13 @@ public:
   void continue_finding_starts(const consumer_positions& consumers, std::size_t budget);
   bool is_finding_starts() const { return start_search_.has_value(); }
   struct cleaned_log {
-    std::size_t segments = 0;  ///< that were deleted
-    std::size_t unexpired = 0; ///< so many of them to make room
-    std::int64_t carried = 0;  ///< pending records
-    std::vector<store_alert> dropped;
-    bool has_more = false;       ///< call `clean` again soon
-    std::size_t short_lived = 0; ///< so many were uploaded, or had mostly expired
-    bool has_expired = false;    ///< anything, also within a segment or a retained file
+    std::size_t segments = 0;         ///< that were deleted
+    std::size_t unexpired = 0;        ///< so many of them to make room
+    std::int64_t carried = 0;         ///< pending records
+    std::vector<store_alert> dropped; ///< one of each kind
+    bool has_more = false;            ///< call `clean` again soon
+    std::size_t short_lived = 0;      ///< so many were uploaded, or had mostly expired
+    bool has_expired = false;         ///< anything, also within a segment or a retained file
   };
   /// What the last `clean` did, also when it ended in an error.
   const cleaned_log& cleaned() const { return cleaned_; }
@@ -257,12 +260,18 @@ public:
   const clock_jumps& jumps() const { return jumps_; }
   /// Takes over the newest confirmed catalog of the log. Returns whether that is another one.
   bool refresh_catalog();
+  /// The same in parts, for a large store. Another thread runs the result. Null: that is not
+  /// needed.
+  file_task begin_catalog_refresh();
+  /// After that task: applies the catalog to `budget` more queues. False: none is left.
+  bool continue_catalog_refresh(std::size_t budget);
+  bool is_refreshing_catalog() const { return catalog_.is_refreshing(); }
   /// The log is synced and confirmed up to here.
   log_position stable_end() const { return std::min(synced_, acknowledged_); }
   /// Whether all catalogs in the log are synced, shown, and taken over.
   bool is_catalog_settled() const;
   /// Whether the catalog came with a copy of the directory.
-  bool is_catalog_restored() const { return is_catalog_restored_; }
+  bool is_catalog_restored() const { return catalog_.is_restored(); }
   /// Adds it to the burst, also on a full disk, since it is what frees the disk. Error:
   /// service_not_available.
   caf::expected<void> append_catalog(std::string_view encoded, wall_time_ms now);
@@ -339,11 +348,18 @@ private:
   caf::expected<void> find_copied_queue(const record_view& record, wall_time_ms now);
   std::optional<log_gap> damage_behind(log_position from, log_position to) const;
   static caf::error unavailable(const std::string& reason);
+  bool is_over_disk_limit() const;
   void look_at_disk();
   caf::error fail_writing(const caf::error& why);
   void undo_burst();
   /// At once if the disk is nearly full, because the task may make room.
   void in_background(file_task task) const;
+  /// Whether the writer cannot visit all queues in one step.
+  bool is_large() const { return contents_->queues.size() > entries_per_step; }
+  /// For a task that visits all queues.
+  void walk_in_background(file_task task) const;
+  /// Lets the worker free a large table.
+  void release(std::shared_ptr<const void> table) const;
 
   // message_store_deletions.cpp
   bool has_undone_deletion(const cafmq::begin_copy& how) const;
@@ -369,8 +385,7 @@ private:
 
   // message_store_tier.cpp
   caf::expected<void> load_catalog();
-  void reload_catalog();
-  void apply_catalog();
+  queue_offset catalog_end() const;
 
   // message_store_manifest.cpp
   caf::expected<void> check_manifest(wall_time_ms now, bool has_crashed);
@@ -431,6 +446,7 @@ private:
     wall_time_ms now = 0;
     log_position deleted_until; ///< the log begins here once all starts have moved
     bool is_moving_starts = false;
+    bool is_urgent = false;
     bool has_job = false;
     bool repeats = false;
     caf::error problem; ///< why the job has not run, or has failed
@@ -449,19 +465,14 @@ private:
   std::chrono::steady_clock::time_point steady_now_, retained_read_at_;
   std::optional<std::chrono::steady_clock::time_point> retained_copied_at_;
 
-  queue_offset catalog_first_ = no_offset;
-  queue_offset catalog_end_;                       ///< of its queue, as far as it was read
-  std::int64_t tier_bytes_ = 0, tier_objects_ = 0; ///< the sums of the catalog
-  log_position catalog_position_{-1};
-  bool is_catalog_restored_ = false;
+  catalog_tracker catalog_{contents_};
 
   store_manifest manifest_; ///< as it was saved last
   std::shared_ptr<manifest_file> manifest_file_;
   std::shared_ptr<metadata_roster> roster_ = std::make_shared<metadata_roster>();
   bool is_manifest_due_ = true;
   log_position listed_end_; ///< of the log when the queues were listed for it
-  log_position listed_begin_;
-  std::shared_ptr<const store_checkpoint_contents> listed_; ///< then; null: all must be listed
+  checkpoint_listing listing_;
   log_position acknowledged_;
   bool is_restored_ = false;
   std::vector<std::string> remarks_;

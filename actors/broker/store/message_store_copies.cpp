@@ -116,7 +116,9 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
       && has_operator_changes(*contents_, how.keep_until, acknowledged_))
     if (auto kept = set_aside_end(*contents_, how.keep_until, visible_, true); !kept) return kept;
   auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
-  if (how.is_anew || view_->max(catalog_queue()) < catalog_end_) reload_catalog();
+  catalog_.cancel_read();
+  if (how.is_anew || view_->max(catalog_queue()) < catalog_.read_until())
+    catalog_.reload(catalog_end());
   if (!changed) return changed;
   if (auto confined = confine_deletions(how); !confined) return confined;
   is_copy_ = true;
@@ -310,7 +312,7 @@ caf::expected<log_position> message_store::append_retained(std::span<const std::
   if (!change) return change.error();
   if (auto installed = retained.install(*change); !installed) return installed.error();
   retained_copied_at_ = steady_now_;
-  if (contents_->sealed.tier.catalog()->sequence == 0) catalog_end_ = {}; // it may be among them
+  if (contents_->sealed.tier.catalog()->sequence == 0) catalog_.rewind(); // it may be among them
   return end;
 }
 
@@ -452,7 +454,7 @@ log_position message_store::offer_burst() {
 std::vector<advanced_queue> message_store::confirm(log_position end) {
   if (synced_ < offered_) end = std::min(end, synced_); // L11
   // A replica that starts with a full disk gets no new record whose confirmation would say so.
-  if (catalog_position_ < end) catalog_position_ = {-1};
+  catalog_.confirm(end);
   std::vector<advanced_queue> shown;
   for (; !hidden_.empty() && hidden_.front().first <= end; hidden_.pop_front()) {
     for (const auto& [name, max] : hidden_.front().second) {

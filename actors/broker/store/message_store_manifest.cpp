@@ -112,7 +112,7 @@ void message_store::note_drop(const store_alert& dropped, wall_time_ms now) {
 void message_store::save_manifest_soon() {
   manifest_ = current_manifest();
   is_manifest_due_ = true;
-  in_background(
+  walk_in_background(
     [file = manifest_file_, next = manifest_, version = manifest_file_->next_version()] {
       static_cast<void>(file->save(next, version)); // or the next checkpoint does
     });
@@ -120,21 +120,10 @@ void message_store::save_manifest_soon() {
 
 /// An idle store writes none, and a busy one lists only the queues that have changed.
 void message_store::add_manifest(flush_job& job) {
-  auto synced = std::exchange(manifest_.synced, {}); // too long to copy and compare
   flush_job::manifest_save save{manifest_file_, current_manifest()};
-  const bool is_same = save.contents == manifest_;
-  manifest_.synced = std::move(synced);
-  if (is_same && visible_ == listed_end_ && !is_manifest_due_) return;
-  save.changed = contents_->queues.take_changed();
-  auto& next = save.contents.synced;
-  if (auto former = std::exchange(listed_, nullptr);
-      former && !is_manifest_due_ && listed_begin_ == begin()) {
-    next = list_contents(*contents_, save.changed);
-    if (next.end >= former->end) save.former = std::move(former); // it has the newest record
-  }
-  if (!save.former) next = list_contents(*contents_);
+  if (save.contents == manifest_ && visible_ == listed_end_ && !is_manifest_due_) return;
+  save.contents.synced = listing_.finish(*contents_);
   is_manifest_due_ = false;
-  listed_begin_ = begin();
   listed_end_ = visible_;
   save.version = manifest_file_->next_version();
   job.manifest = std::make_shared<const flush_job::manifest_save>(std::move(save));

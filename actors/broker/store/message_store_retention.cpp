@@ -38,6 +38,15 @@ void keep_from(retention_decision& decision, const segmented_log& log, log_posit
 /// How much of a slice's budget a queue takes.
 std::size_t work_of(std::size_t reads) { return 1 + reads / 8; }
 
+/// An expiring segment can concern thousands of queues. The first sentence stands for all.
+void add_by_kind(std::vector<store_alert>& sums, store_alert dropped) {
+  const auto at = std::ranges::lower_bound(sums, dropped.kind, {}, &store_alert::kind);
+  if (at != sums.end() && at->kind == dropped.kind)
+    at->messages += dropped.messages;
+  else
+    sums.insert(at, std::move(dropped));
+}
+
 /// What is left only takes room, until the next change.
 void report_leftover(const caf::expected<void>& removed) {
   if (!removed) log::error("clean-failed", sentence(removed.error()));
@@ -133,7 +142,9 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
   keep_unchecked(decision);
   // Ages count until the master's last round, whose pops and offsets this replica has.
   const auto now = cleaning_.now = limit ? std::min(wall, limit->time) : wall;
-  repair_.set_disk_full(decision.refuse_sends);
+  cleaning_.is_urgent =
+    decision.refuse_sends && (decision.unexpired > 0 || !contents_->directory.keeps_messages());
+  repair_.set_disk_full(decision.refuse_sends && is_over_disk_limit());
   auto& review_from = sealing_->review_from;
   if (!review_from && (wall >= next_review_ || wall < next_review_ - review_interval)) {
     next_review_ = wall + review_interval;
@@ -143,7 +154,7 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
   if (now == 0) return nullptr;                        // the master has expired nothing so far
   if (lacks_tier_location(*contents_)) return nullptr; // it does not know the retention either
   // A start shows all records, but a failover may still truncate the last ones.
-  if (contents_->has_tier() && catalog_position_ >= acknowledged_) return nullptr;
+  if (contents_->has_tier() && catalog_.position() >= acknowledged_) return nullptr;
   // D23: what the master has dropped stays dropped, even if a retention has grown since.
   const auto& logged = consumers.master_expiry();
   auto decided = decision;
@@ -198,7 +209,7 @@ bool message_store::needs_room() const {
 file_task message_store::begin_removal(const consumer_positions& consumers) {
   if (const auto job = std::exchange(cleaning_.job, nullptr); job && !cleaning_.problem)
     apply_job(*job, consumers);
-  if (!cleaning_.removal || needs_room()) return nullptr;
+  if (!cleaning_.removal || (needs_room() && !is_large())) return nullptr;
   return [removal = cleaning_.removal] {
     removal->run();
     removal->prepare_queues();
@@ -208,6 +219,7 @@ file_task message_store::begin_removal(const consumer_positions& consumers) {
 /// `finish_clean` repeats a queue that has failed, and reports the error.
 bool message_store::continue_clean(const consumer_positions& consumers, std::size_t budget) {
   if (cleaning_.now == 0 || cleaning_.job) return false;
+  if (catalog_.advance(budget)) return true;
   if (const auto& removal = cleaning_.removal) {
     if (!removal->has_run) removal->run();
     if (removal->removed_segments > 0)
@@ -217,7 +229,9 @@ bool message_store::continue_clean(const consumer_positions& consumers, std::siz
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
+  cleaning_.is_urgent = false;
   if (cleaning_.now == 0) return caf::unit;
+  catalog_.advance(SIZE_MAX);
   begin_removal(consumers);
   if (const auto removal = std::exchange(cleaning_.removal, nullptr))
     if (auto done = finish_removal(*removal); !done && !cleaning_.problem)
@@ -264,8 +278,8 @@ void message_store::apply_job(const sealing_job& job, const consumer_positions& 
   }
   cleaned_.carried = job.done().carried;
   if (const auto count = job.done().damaged; count > 0)
-    cleaned_.dropped.push_back(
-      {store_alert::damaged, count, "pending messages were corrupt when their segment expired"});
+    add_by_kind(cleaned_.dropped, {store_alert::damaged, count,
+                                   "pending messages were corrupt when their segment expired"});
   for (const auto& [queue, offsets] : job.done().dead_letters_expired)
     note_expired_dead_letters(consumers, queue, offsets);
 }
@@ -298,9 +312,9 @@ void message_store::note_expired_dead_letters(const consumer_positions& consumer
   const auto group = queue.topic.value.substr(dead_letter_topic_prefix.size());
   const auto resent = consumers.committed(group, queue).value_or(queue_offset{});
   if (const auto count = expired.end - std::max(expired.begin, resent); count > 0)
-    cleaned_.dropped.push_back(
-      {store_alert::expired_dead_letters, count,
-       "dead letters of group " + group + " expired (deadLetterReservedTime)"});
+    add_by_kind(cleaned_.dropped,
+                {store_alert::expired_dead_letters, count,
+                 "dead letters of group " + group + " expired (deadLetterReservedTime)"});
 }
 
 void message_store::find_starts(const consumer_positions& consumers, wall_time_ms now) {
@@ -317,6 +331,7 @@ void message_store::begin_finding_starts(const consumer_positions& consumers, wa
 
 void message_store::continue_finding_starts(const consumer_positions& consumers,
                                             std::size_t budget) {
+  if (catalog_.advance(budget)) return;
   for (std::size_t work = 0; start_search_ && work < budget;) {
     auto& [former, former_clock, now, next] = *start_search_;
     const auto found = contents_->queues.with_prefix("", next, 1);
@@ -329,7 +344,7 @@ void message_store::continue_finding_starts(const consumer_positions& consumers,
     reads += move_start(*contents_, queue, begin(), consumers, jumps_, now);
     if (const auto start = first_kept(queue); start > reported)
       for (auto& unread : find_unread(consumers, queue.name, reported, start))
-        unreported_.push_back(std::move(unread));
+        add_by_kind(unreported_, std::move(unread));
     work += work_of(reads);
   }
 }
@@ -348,7 +363,7 @@ caf::expected<void> message_store::remove_derived_files() {
   std::unique_lock lock{outcome->mutex};
   if (std::exchange(outcome->until, begin()) != begin()) {
     lock.unlock();
-    in_background([outcome, contents = contents_, first = begin()] {
+    walk_in_background([outcome, contents = contents_, first = begin()] {
       auto removed = contents->index.expire(first);
       for (const auto& queue : contents->queues.all())
         if (auto own = queue->units.remove_expired_files(); !own) removed = own;
@@ -390,7 +405,7 @@ caf::expected<std::size_t> message_store::expire_queue(stored_queue& queue, log_
   if (const auto start = first_kept(queue); start > former_start) {
     cleaned_.has_expired = true;
     for (auto& unread : find_unread(consumers, queue.name, former_start, start))
-      cleaned_.dropped.push_back(std::move(unread));
+      add_by_kind(cleaned_.dropped, std::move(unread));
   }
   const auto min = queue.units.min();
   if (min == former) return reads;

@@ -96,11 +96,17 @@ std::vector<std::shared_ptr<stored_queue>> queue_table::with_prefix(std::string_
   return result;
 }
 
-std::set<local_queue> queue_table::take_changed() {
-  for (const auto& name : changed_)
-    if (const auto queue = find(name.topic.value, name.id))
-      queue->units.on_next_change([this, own = &queue->name] { changed_.insert(*own); });
-  return std::exchange(changed_, {});
+void queue_table::watch(stored_queue& queue) {
+  queue.units.on_next_change([this, own = &queue.name] { changed_.insert(*own); });
+}
+
+void queue_table::visit_next(std::optional<local_queue>& next, std::size_t budget,
+                             const std::function<void(stored_queue&)>& visit) const {
+  if (!next) return;
+  auto i = queues_.lower_bound(by_name::view{next->topic.value, next->id.value});
+  for (; i != queues_.end() && budget > 0; ++i, --budget)
+    visit(*i->second);
+  next = i == queues_.end() ? std::nullopt : std::optional{i->second->name};
 }
 
 void queue_table::note_removed(stored_queue& queue) {

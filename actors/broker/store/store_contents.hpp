@@ -3,8 +3,10 @@
 #include <array>
 #include <atomic>
 #include <caf/expected.hpp>
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <shared_mutex>
 #include <string>
@@ -76,8 +78,16 @@ public:
   /// The first `count_max` of them that are not before `from`.
   std::vector<std::shared_ptr<stored_queue>>
   with_prefix(std::string_view prefix, const local_queue& from, std::size_t count_max) const;
-  /// For the writer: the queues that were added, changed or removed since the last call.
-  std::set<local_queue> take_changed();
+  /// For the writer: the queues that were added or removed since the last call, and the watched
+  /// ones that have changed.
+  std::set<local_queue> take_changed() { return std::exchange(changed_, {}); }
+  /// Until its next change.
+  void watch(stored_queue& queue);
+  /// For the writer.
+  std::size_t size() const { return queues_.size(); }
+  /// For the writer: visits the next `budget` queues, and clears `next` after the last one.
+  void visit_next(std::optional<local_queue>& next, std::size_t budget,
+                  const std::function<void(stored_queue&)>& visit) const;
   /// For the writer: it grows when a queue is added.
   std::uint64_t additions() const { return additions_; }
   /// Whether the topic has a queue, and so may have messages in the log.

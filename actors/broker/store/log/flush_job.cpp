@@ -1,7 +1,6 @@
 #include "actors/broker/store/log/flush_job.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 #include "actors/broker/store/store_contents.hpp"
 
@@ -45,25 +44,13 @@ derived_files take_written_files(store_contents& contents) {
   return {std::move(index), std::move(paths)};
 }
 
-store_manifest with_unchanged_queues(const flush_job::manifest_save& save) {
-  auto result = save.contents;
-  if (!save.former) return result;
-  auto& queues = result.synced.queues;
-  const auto changed = std::ssize(queues);
-  std::ranges::copy_if(save.former->queues, std::back_inserter(queues),
-                       [&](const auto& one) { return !save.changed.contains(one.queue); });
-  std::ranges::inplace_merge(queues, queues.begin() + changed, {},
-                             &store_checkpoint_contents::queue_range::queue);
-  return result;
-}
-
 } // namespace
 
 caf::expected<void> sync(const flush_job& job) {
   for (const auto& file : job.log_files)
     if (auto synced = file->sync(); !synced) return synced;
   if (!job.contents) return caf::unit; // the job is for the log alone
-  auto& [unwritten, derived, manifest, listed] = *job.outcome;
+  auto& [unwritten, derived] = *job.outcome;
   unwritten = write_out_derived(*job.contents, job.thorough);
   if (!job.thorough) return caf::unit;
   derived.add(take_written_files(*job.contents));
@@ -72,9 +59,7 @@ caf::expected<void> sync(const flush_job& job) {
   if (auto synced = job.contents->directory.sync(derived.queues); !synced) return synced;
   job.contents->index.save_checksums();
   if (!job.manifest || unwritten) return caf::unit; // the former one holds
-  manifest = with_unchanged_queues(*job.manifest);
-  listed = std::make_shared<const store_checkpoint_contents>(manifest.synced);
-  static_cast<void>(job.manifest->file->save(manifest, job.manifest->version));
+  static_cast<void>(job.manifest->file->save(job.manifest->contents, job.manifest->version));
   return caf::unit;
 }
 

@@ -2,7 +2,6 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -38,18 +37,13 @@ struct flush_job {
     std::shared_ptr<manifest_file> file;
     store_manifest contents;
     std::int64_t version = 0;
-    /// If set, `contents` lists only the `changed` queues, and the others are as they were here.
-    std::shared_ptr<const store_checkpoint_contents> former{};
-    std::set<local_queue> changed{};
   };
   std::shared_ptr<const manifest_save> manifest; ///< true when the rest is done
 
   /// `sync` fills it in.
   struct result {
-    caf::error unwritten;    ///< why a queue or the index is not complete in its files
-    derived_files derived;   ///< that it has tried to sync
-    store_manifest manifest; ///< with all queues
-    std::shared_ptr<const store_checkpoint_contents> listed; ///< a copy, as the next `former`
+    caf::error unwritten;  ///< why a queue or the index is not complete in its files
+    derived_files derived; ///< that it has tried to sync
   };
   std::shared_ptr<result> outcome = std::make_shared<result>();
 };

@@ -178,28 +178,6 @@ caf::expected<void> restore_tables(store_contents& contents, const store_manifes
   return caf::unit;
 }
 
-store_checkpoint_contents list_queues(const store_contents& contents,
-                                      const std::vector<std::shared_ptr<stored_queue>>& queues) {
-  store_checkpoint_contents result;
-  std::shared_ptr<stored_queue> newest;
-  for (const auto& queue : queues) {
-    const auto& units = queue->units;
-    if (units.max().value == 0) continue;
-    const bool is_empty = units.min() == units.max();
-    result.queues.push_back({queue->name, units.min(),
-                             is_empty ? log_position{-1} : units.min_position(), units.max(),
-                             end_in_log(*queue, contents.log.begin())});
-    if (!newest || units.end_position() > newest->units.end_position()) newest = queue;
-  }
-  if (const auto last = newest ? newest->units.last() : std::nullopt) {
-    result.last_record = last->position;
-    result.end = last->position + last->size;
-  }
-  for (const auto& [begin, end] : contents.index.ranges())
-    result.index_ends.push_back(end);
-  return result;
-}
-
 } // namespace
 
 bool is_corrupt_in_place(const segmented_log& log, const log_gap& place) {
@@ -212,19 +190,6 @@ bool is_corrupt_in_place(const segmented_log& log, const log_gap& place) {
   return one.size == place.bytes() && one.record.position == place.begin
          && has_checksum(bytes, one.record)
          && std::search_n(bytes.begin(), bytes.end(), sector_bytes, 0) == bytes.end();
-}
-
-store_checkpoint_contents list_contents(const store_contents& contents) {
-  return list_queues(contents, contents.queues.all());
-}
-
-store_checkpoint_contents list_contents(const store_contents& contents,
-                                        const std::set<local_queue>& queues) {
-  std::vector<std::shared_ptr<stored_queue>> found;
-  for (const auto& name : queues)
-    if (auto queue = contents.queues.find(name.topic.value, name.id))
-      found.push_back(std::move(queue));
-  return list_queues(contents, found);
 }
 
 caf::expected<std::vector<std::string>> check_inventory(store_contents& contents,
@@ -255,8 +220,8 @@ std::string incomplete_folder(const store_contents& contents,
     return "consumequeue/" + queue.topic.value + "/" + std::to_string(queue.id.value);
   };
   std::map<local_queue, queue_offset> listed;
-  for (const auto& one : expected.queues) {
-    listed.emplace(one.queue, one.max);
+  for (const auto& [name, one] : expected.queues) {
+    listed.emplace(name, one.max);
     if (one.end_position <= contents.log.begin() || is_deleted(contents, one)) continue;
     const auto queue = contents.queues.find(one.queue.topic.value, one.queue.id);
     const bool lacks_end = !queue || lacks_unit(queue->units, one);
@@ -299,9 +264,9 @@ caf::error check_epoch_starts(const store_contents& contents, log_position synce
 caf::expected<void> restore_expired_queues(store_contents& contents,
                                            const store_checkpoint_contents& expected) {
   auto ends = contents.sealed.retained.snapshot()->ends();
-  for (const auto& one : expected.queues)
+  for (const auto& [name, one] : expected.queues)
     if (one.end_position <= contents.log.begin() && !is_deleted(contents, one))
-      ends[one.queue] = std::max(ends[one.queue], one.max);
+      ends[name] = std::max(ends[name], one.max);
   for (const auto& [name, end] : ends) {
     const auto queue = contents.queues.find_or_add(name.topic.value, name.id);
     if (queue->units.max() >= end || queue->units.end_position() > contents.log.begin()) continue;

@@ -11,12 +11,6 @@ namespace cafmq {
 
 // D25: compares a store with its manifest.
 
-/// What the log, the queues and the index hold now.
-store_checkpoint_contents list_contents(const store_contents& contents);
-/// The same, as if the store had only these queues.
-store_checkpoint_contents list_contents(const store_contents& contents,
-                                        const std::set<local_queue>& queues);
-
 /// Before recovery: refuses a store that lacks a file which cannot be rebuilt, and restores epochs
 /// and deletions. Clears `manifest.synced` if the log has changed since, for example under another
 /// release. Returns a sentence for each thing that it restored or accepted. Errors: store_corrupt,

@@ -50,12 +50,13 @@ void take_manifest_line(manifest_line line, store_manifest& to) {
                         &to.synced.end.value, &to.acknowledged.value})
       *field = next();
   } else if (keyword == "queue") {
-    auto& one = to.synced.queues.emplace_back();
+    store_checkpoint_contents::queue_range one;
     for (auto* field :
          {&one.min.value, &one.min_position.value, &one.max.value, &one.end_position.value})
       *field = next();
     one.queue.id.value = static_cast<std::int32_t>(next());
     one.queue.topic.value = line.rest;
+    to.synced.queues.set(one.queue, one);
   } else if (keyword == "directory") {
     to.fingerprint = line.rest;
   } else if (keyword == "index") {
@@ -89,7 +90,7 @@ std::string write_manifest(const store_manifest& manifest) {
                     {manifest.begin.value, manifest.oldest_modified, synced.last_record.value,
                      synced.end.value, manifest.acknowledged.value});
   add_manifest_line(lines, "directory", {}, manifest.fingerprint);
-  for (const auto& one : synced.queues)
+  for (const auto& [name, one] : synced.queues)
     add_manifest_line(lines, "queue",
                       {one.min.value, one.min_position.value, one.max.value, one.end_position.value,
                        one.queue.id.value},

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/shared/persistent_map.hpp"
 #include "actors/broker/store/clock_jumps.hpp"
 #include "actors/broker/store/store_directory.hpp"
 #include "messages/message.hpp"
@@ -35,7 +36,7 @@ struct store_checkpoint_contents {
 
   log_position last_record;
   log_position end; ///< of that record; 0: nothing is known
-  std::vector<queue_range> queues;
+  persistent_map<local_queue, queue_range> queues;
   std::vector<log_position> index_ends; ///< the newest record of each index file
 
   bool operator==(const store_checkpoint_contents&) const = default;

@@ -62,4 +62,19 @@ TEST_CASE("commit_log: a new master stores sends while it finds the starts of ma
   CHECK(moved() == 250);
 }
 
+TEST_CASE("commit_log: each checkpoint of many queues lists all of them") {
+  log_stage s{flush_disk_type::async_flush};
+  constexpr int queues = 2 * entries_per_step + 1;
+  for (const int round : {1, 2}) {
+    for (int queue = 0; queue < queues; ++queue)
+      REQUIRE(s.send(batch_of("orders", queue, {"x"})));
+    s.system.advance(s.config.flush_consume_queue_thorough_interval + std::chrono::seconds{1});
+    const auto saved =
+      read_manifest(s.directory.read_small(manifest_path)->value_or("")).value_or(store_manifest{});
+    CHECK(std::ranges::count_if(saved.synced.queues,
+                                [=](const auto& one) { return one.second.max.value == round; })
+          == queues);
+  }
+}
+
 } // namespace commit_log_retention_actor_test

@@ -170,17 +170,11 @@ TEST_CASE_FIXTURE(retention_stage, "manifest: an idle store does not write it ag
 }
 
 TEST_CASE("manifest: the text keeps every field, and a changed byte is noticed") {
-  const store_manifest manifest{{4096},
-                                5,
-                                {7},
-                                "1.2",
-                                {{8}, {9}, {{{{"a b"}, {3}}, {1}, {-1}, {4}, {9}}}, {{8}}},
-                                {{0}, {100}},
-                                {"topics.json"},
-                                {{1, 2}},
-                                {{3, {0}}},
-                                {{{"t"}, {6}}},
-                                {{{0}, {4}}}};
+  store_manifest manifest{
+    {4096},          5,        {7},        "1.2",          {{8}, {9}, {}, {{8}}}, {{0}, {100}},
+    {"topics.json"}, {{1, 2}}, {{3, {0}}}, {{{"t"}, {6}}}, {{{0}, {4}}}};
+  const local_queue queue{{"a b"}, {3}};
+  manifest.synced.queues.set(queue, {queue, {1}, {-1}, {4}, {9}});
   const auto text = write_manifest(manifest);
   CHECK(read_manifest(text) == manifest);
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -193,13 +187,17 @@ TEST_CASE("manifest: the text keeps every field, and a changed byte is noticed")
 
 TEST_CASE_FIXTURE(retention_stage,
                   "manifest: a checkpoint lists the changed queues, and saves all") {
+  store_checkpoint_contents last;
   const auto listed_by_writer = [&] {
     const auto job = store->start_flush(true);
     REQUIRE(sync(job));
     store->finish_flush(job, {});
     const auto saved = read_manifest(directory.read_small(manifest_path)->value_or(""));
     CHECK((saved.value_or(store_manifest{}).synced == list_contents(*store->contents())));
-    return job.manifest ? job.manifest->contents.synced.queues.size() : 0;
+    const auto former = last; // unchanged entries are shared with it
+    if (job.manifest) last = job.manifest->contents.synced;
+    return std::ranges::count_if(
+      last.queues, [&](const auto& one) { return former.queues.find(one.first) != &one.second; });
   };
   for (const auto* topic : {"a", "c", "e"})
     put(topic, "x");
@@ -210,11 +208,11 @@ TEST_CASE_FIXTURE(retention_stage,
     CHECK(listed_by_writer() == 1);
   }
   REQUIRE(store->remove_topic({"c"}));
-  CHECK(listed_by_writer() == 3);
+  CHECK(listed_by_writer() == 0);
   put("a", "x");
   static_cast<void>(store->start_flush(true)); // it never runs
   put("e", "x");
-  CHECK(listed_by_writer() == 3);
+  CHECK(listed_by_writer() == 2);
 }
 
 } // namespace message_store_manifest_test

@@ -402,4 +402,36 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: cleanFileForciblyEnable spares a 
   CHECK(bounds("audit").min.value == 0);
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a large store accepts sends while it makes room") {
+  config.clean_file_forcibly_enable = true;
+  config.delete_file_batch_max = 1'000;
+  reopen();
+  constexpr int queues = entries_per_step + 1;
+  for (int queue = 0; queue < queues; ++queue)
+    put("orders", "given up", {}, queue);
+  commit("billing", "orders", 0);
+  fill();
+  flush(true);
+  int before = 92, after = 50;
+  SUBCASE("enough") {}
+  SUBCASE("not enough") { after = 91; }
+  SUBCASE("not beyond half of the remaining space") { before = 96; }
+  directory.now.used_percent = before;
+  const consumer_positions positions{groups, retentions};
+  REQUIRE(store->begin_clean(now, 4, positions, {}));
+  CHECK_FALSE(store->is_clean_urgent());
+  store->run_clean();
+  const auto removal = store->begin_removal(positions);
+  REQUIRE(removal);
+  removal();
+  REQUIRE(store->continue_clean(positions, 100));
+  CHECK(store->probe() == (before == 92));
+  CHECK(static_cast<bool>(try_send(batch_of("audit", 0, {"meanwhile"}))) == (before == 92));
+  directory.now.used_percent = after;
+  REQUIRE(store->finish_clean(positions));
+  CHECK(store->refusal().has_value() == (after > 90));
+  REQUIRE(store->cleaned().dropped.size() == 1);
+  CHECK(store->cleaned().dropped.front().messages == queues);
+}
+
 } // namespace topic_expiry_test
