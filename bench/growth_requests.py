@@ -56,6 +56,11 @@ def send(topic: str, queue: int = 0, **properties: object) -> Request:
     return request(310, "x" * 98, a="writers", b=topic, c="TBW102", d=QUEUES, e=queue, f=0, g=int(time.time() * 1e3), h=0, i=text, n=BROKER)
 
 
+def reply(client: str) -> Request:
+    """As Apache's clients send it, which do not name the producer group of the recipient."""
+    return send("DefaultCluster_REPLY_TOPIC", MSG_TYPE="reply", CORRELATION_ID=1, REPLY_TO_CLIENT=client, TTL=3000)._replace(code=325)
+
+
 def timer(topic: str, seconds: float) -> Request:
     return send(topic, TIMER_DELIVER_MS=int((time.time() + seconds) * 1e3))
 
@@ -72,7 +77,8 @@ def heartbeat(client: str, group: str, topic: str) -> Request:
     consumer = {"groupName": group, "consumeType": "CONSUME_PASSIVELY", "messageModel": "CLUSTERING",
                 "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET",
                 "subscriptionDataSet": [{"topic": topic, "subString": "*", "expressionType": "TAG", "subVersion": 1}]}
-    return request(34, {"clientID": client, "producerDataSet": [{"groupName": "writers"}], "consumerDataSet": [consumer]})
+    producers = [{"groupName": "writers"}, {"groupName": f"writers-of-{client}"}]
+    return request(34, {"clientID": client, "producerDataSet": producers, "consumerDataSet": [consumer]})
 
 
 class Connection:
