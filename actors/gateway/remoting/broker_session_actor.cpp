@@ -434,7 +434,7 @@ broker_session_inbox::behavior_type broker_session(session_pointer self,
     [=](const members_changed& news) { choose_anew(self, news); },
     [=](const end_pull& reminder) { end_held(self, reminder.opaque); },
     [=](forget_ahead) { forget_old_messages(self); },
-    [=](const ask_for_pulls& reminder) { end_all_held(self, reminder.group); },
+    [=](const ask_for_pulls& reminder) { end_long_polls(self, reminder.group); },
     [=](const leave_unused& reminder) { leave_unused_queues(self, reminder.group); },
     [=](const group_moved& news) { take_move(self, news); },
     [](const queue_assignment&) {}, // the client chooses its queues itself

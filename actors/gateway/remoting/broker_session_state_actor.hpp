@@ -153,6 +153,7 @@ struct broker_session_state {
     local_queue queue;
     queue_offset from;
     remoting::answer_slip to;
+    bool is_long_poll = true;
   };
   std::map<std::int32_t, held_pull> pulls;
   /// The groups of `consumers`, as far as they have been heard of.
@@ -257,7 +258,8 @@ void choose_anew(session_pointer self, const members_changed& news);
 void stand_by(session_pointer self, const group_name& group);
 /// Answers a pull that is held, as if nothing new had come.
 void end_held(session_pointer self, std::int32_t opaque);
-void end_all_held(session_pointer self, const group_name& group);
+/// Any other pull gets its true response soon, and its caller may not ask a second time.
+void end_long_polls(session_pointer self, const group_name& group);
 void forget_old_messages(session_pointer self);
 void leave_unused_queues(session_pointer self, const group_name& group);
 

@@ -164,6 +164,14 @@ void join_and_pull(session_pointer self, const pull_messages& letter, bool claim
   });
 }
 
+void end_pulls_if(session_pointer self, const auto& is_chosen) {
+  std::vector<std::int32_t> held;
+  for (const auto& [opaque, pull] : self->state.pulls)
+    if (is_chosen(pull)) held.push_back(opaque);
+  for (const auto opaque : held)
+    end_held(self, opaque);
+}
+
 } // namespace
 
 void take_pull(session_pointer self, const command& request, const request_context& to) {
@@ -205,7 +213,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
                                          to.via != nullptr))
     commit(self, to, letter.group, position);
   letter.history = session.queues.history_at(letter.group, queue, letter.from);
-  session.pulls[to.opaque] = {letter.group, queue, letter.from, to};
+  session.pulls[to.opaque] = {letter.group, queue, letter.from, to, letter.suspend > 0ms};
   const auto group = session.groups.find(letter.group);
   if (group == session.groups.end()) return join_and_pull(self, letter, is_member, source, to);
   if (!is_member) return start_pull(self, letter, to);
@@ -219,7 +227,7 @@ void take_pull(session_pointer self, const command& request, const request_conte
 void stand_by(session_pointer self, const group_name& group) {
   self->state.queues.doubt(group);
   if (!self->state.is_forwarded) doubt_membership(self, group, {});
-  end_all_held(self, group);
+  end_pulls_if(self, [&](const auto& pull) { return pull.group == group; });
 }
 
 void choose_anew(session_pointer self, const members_changed& news) {
@@ -241,17 +249,13 @@ void end_held(session_pointer self, std::int32_t opaque) {
   auto& pulls = self->state.pulls;
   const auto found = pulls.find(opaque);
   if (found == pulls.end()) return;
-  const auto [group, queue, from, to] = found->second;
+  const auto [group, queue, from, to, is_long_poll] = found->second;
   pulls.erase(found);
   answer(self, to, answer_of({pull_status::no_new_message, from, from, from, 0, {}}));
 }
 
-void end_all_held(session_pointer self, const group_name& group) {
-  std::vector<std::int32_t> held;
-  for (const auto& [opaque, pull] : self->state.pulls)
-    if (pull.group == group) held.push_back(opaque);
-  for (const auto opaque : held)
-    end_held(self, opaque);
+void end_long_polls(session_pointer self, const group_name& group) {
+  end_pulls_if(self, [&](const auto& pull) { return pull.group == group && pull.is_long_poll; });
 }
 
 void forget_old_messages(session_pointer self) {
