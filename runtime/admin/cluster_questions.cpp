@@ -1,6 +1,7 @@
 #include "runtime/admin/cluster_questions.hpp"
 
 #include <caf/others.hpp>
+#include <thread>
 #include <utility>
 
 #include "messages/duration_text.hpp"
@@ -13,8 +14,34 @@ void refuse(errc code, std::string sentence) { throw refused{{code, std::move(se
 void refuse(const caf::error& why) { refuse(code_of(why), sentence(why)); }
 
 void refuse(const broker_info& broker, const caf::error& why) {
-  refuse(code_of(why),
-         "broker " + broker.name.value + " at " + broker.address + ": " + sentence(why));
+  const auto who = "broker " + broker.name.value + " at " + broker.address;
+  const auto text = sentence(why);
+  refuse(code_of(why), text.starts_with(who + " ") ? text : who + ": " + text);
+}
+
+cluster_questions::response cluster_questions::call_broker(const std::string& address,
+                                                           const caf::message& request) const {
+  const auto link = ask<broker_link>(core_->routes(), connect_broker{address});
+  if (!link) return link.error();
+  if (!may_send(*link, capability_for(request))) return outdated_server_error();
+  return call(caf::actor_cast<caf::actor>(link->handle), request);
+}
+
+cluster_questions::response
+cluster_questions::or_from_successor(response first, const broker_info& master,
+                                     const caf::message& request) const {
+  constexpr std::chrono::seconds switchover_limit{2};
+  constexpr std::chrono::milliseconds interval{20};
+  if (first || master.id != 0 || code_of(first.error()) != errc::is_slave) return first;
+  for (const auto end = std::chrono::steady_clock::now() + switchover_limit;
+       std::chrono::steady_clock::now() < end; std::this_thread::sleep_for(interval)) {
+    const auto known = try_name_server<cluster_info>(get_cluster_info{});
+    if (!known) break;
+    for (const auto& one : brokers_of(*known))
+      if (one.name == master.name && one.id == 0 && one.address != master.address)
+        return call_broker(one.address, request);
+  }
+  return first;
 }
 
 bool is_chosen(const broker_choice& where, const cluster_name& cluster, const broker_name& broker) {
@@ -136,6 +163,8 @@ cluster_questions::call_all(const std::vector<broker_info>& brokers,
   std::vector<response> answers;
   for (const auto& id : ids)
     answers.push_back(id ? calls.receive(*id) : response{id.error()});
+  for (std::size_t i = 0; i < answers.size(); ++i)
+    answers[i] = or_from_successor(std::move(answers[i]), brokers[i], request);
   return answers;
 }
 

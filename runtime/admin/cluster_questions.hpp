@@ -64,12 +64,13 @@ public:
     return std::move(*answer);
   }
 
-  /// The same, with the refusal as a value; also when the broker cannot be reached.
+  /// The same, with the refusal as a value; also when the broker cannot be reached. If a master has
+  /// handed over meanwhile, its successor gets the request.
   template <class Reply, class Request>
   caf::expected<Reply> try_broker(const broker_info& broker, const Request& request) const {
-    auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
-    if (!link) return link.error();
-    return ask<Reply>(*link, request);
+    static_assert(responds_with<whole_broker_handle, Request, Reply>);
+    const auto sent = make_message(request);
+    return reply_in<Reply>(or_from_successor(call_broker(broker.address, sent), broker, sent));
   }
 
   /// One question to several brokers at once: those that do not answer cost their time together.
@@ -161,6 +162,11 @@ private:
                                  const caf::message& request) const;
   std::vector<response> call_many(const broker_info& broker,
                                   const std::vector<caf::message>& requests) const;
+
+  response call_broker(const std::string& address, const caf::message& request) const;
+  /// Repeats a request that a former master has refused, if another one appears in time.
+  response or_from_successor(response first, const broker_info& master,
+                             const caf::message& request) const;
 
   static capability capability_for(const caf::message& request);
 
