@@ -322,14 +322,15 @@ void message_store::finish_flush(const flush_job& job, const caf::error& problem
     checkpoint_file_ = *written; // an older checkpoint only makes the next recovery longer
 }
 
-/// While an urgent round runs in slices, sends may use half of the space that is left.
+/// While forced cleaning runs in slices, sends may use half of the space that is left.
 bool message_store::is_over_disk_limit() const {
   const auto limit = contents_->config.disk_space_warning_level_ratio;
-  return disk_used_percent() > (cleaning_.is_urgent && is_large() ? (limit + 100) / 2 : limit);
+  return disk_used_percent() > (cleaning_.is_forced && is_large() ? (limit + 100) / 2 : limit);
 }
 
 void message_store::look_at_disk() {
-  if ((contents_->directory.keeps_messages() || cleaning_.is_urgent) && is_over_disk_limit())
+  if ((contents_->directory.keeps_messages() || (cleaning_.is_forced && is_large()))
+      && is_over_disk_limit())
     repair_.set_disk_full(true);
 }
 

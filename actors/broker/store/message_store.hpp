@@ -185,7 +185,9 @@ public:
                                            std::optional<log_expiry> limit);
   /// Whether sends are refused for lack of the room that the job makes, so that the whole round
   /// should run before the next one arrives. A large store keeps accepting them instead.
-  bool is_clean_urgent() const { return cleaning_.is_urgent && !is_large(); }
+  bool is_clean_urgent() const {
+    return cleaning_.is_forced && cleaning_.decision.refuse_sends && !is_large();
+  }
   /// Syncs the log, and runs the job in this thread.
   void run_clean();
   /// After the job has run: the deletion of files, which another thread may do. Null: there is
@@ -446,7 +448,7 @@ private:
     wall_time_ms now = 0;
     log_position deleted_until; ///< the log begins here once all starts have moved
     bool is_moving_starts = false;
-    bool is_urgent = false;
+    bool is_forced = false; ///< it deletes unexpired messages to make room
     bool has_job = false;
     bool repeats = false;
     caf::error problem; ///< why the job has not run, or has failed

@@ -142,8 +142,8 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
   keep_unchecked(decision);
   // Ages count until the master's last round, whose pops and offsets this replica has.
   const auto now = cleaning_.now = limit ? std::min(wall, limit->time) : wall;
-  cleaning_.is_urgent =
-    decision.refuse_sends && (decision.unexpired > 0 || !contents_->directory.keeps_messages());
+  cleaning_.is_forced =
+    decision.unexpired > 0 || (decision.refuse_sends && !contents_->directory.keeps_messages());
   repair_.set_disk_full(decision.refuse_sends && is_over_disk_limit());
   auto& review_from = sealing_->review_from;
   if (!review_from && (wall >= next_review_ || wall < next_review_ - review_interval)) {
@@ -229,7 +229,7 @@ bool message_store::continue_clean(const consumer_positions& consumers, std::siz
 }
 
 caf::expected<void> message_store::finish_clean(const consumer_positions& consumers) {
-  cleaning_.is_urgent = false;
+  const bool was_forced = std::exchange(cleaning_.is_forced, false);
   if (cleaning_.now == 0) return caf::unit;
   catalog_.advance(SIZE_MAX);
   begin_removal(consumers);
@@ -247,10 +247,12 @@ caf::expected<void> message_store::finish_clean(const consumer_positions& consum
   // Even when nothing went now: a former round may have failed here.
   if (auto expired = expire_derived(consumers); !expired) return expired;
   if (auto gone = remove_derived_files(); !gone && removed) removed = gone;
+  // Sends have arrived during the slices, so the next round may have to follow at once.
+  cleaning_.is_forced = was_forced && is_large() && cleaned_.segments > 0 && is_over_disk_limit();
+  cleaned_.has_more |= cleaning_.is_forced;
   // What went may have made room enough.
   const bool is_full =
-    (cleaning_.decision.refuse_sends || repair_.is_disk_full())
-    && contents_->directory.used_percent() > contents_->config.disk_space_warning_level_ratio;
+    (cleaning_.decision.refuse_sends || repair_.is_disk_full()) && is_over_disk_limit();
   repair_.set_disk_full(is_full);
   if (!is_full) contents_->directory.keep_reserve();
   return removed;

@@ -10,6 +10,7 @@
 #include "actors/broker/shared/step_limit.hpp"
 #include "messages/admin/definitions.hpp"
 #include "messages/admin/group_list.hpp"
+#include "messages/admin/topic_configs.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/gateway_requests.hpp"
 #include "support/broker_stage.hpp"

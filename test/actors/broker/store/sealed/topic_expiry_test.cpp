@@ -429,9 +429,12 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a large store accepts sends while
   CHECK(static_cast<bool>(try_send(batch_of("audit", 0, {"meanwhile"}))) == (before == 92));
   directory.now.used_percent = after;
   REQUIRE(store->finish_clean(positions));
-  CHECK(store->refusal().has_value() == (after > 90));
+  CHECK_FALSE(store->refusal());
+  CHECK(store->cleaned().has_more == (after > 90));
   REQUIRE(store->cleaned().dropped.size() == 1);
   CHECK(store->cleaned().dropped.front().messages == queues);
+  REQUIRE(store->clean(now, 4, positions)); // it has nothing left to delete
+  CHECK(store->refusal().has_value() == (after > 90));
 }
 
 } // namespace topic_expiry_test
