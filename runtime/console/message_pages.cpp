@@ -95,14 +95,26 @@ private:
   std::string text_;
 };
 
-std::string list_of(const page_request& request, const std::vector<received_message>& messages) {
+std::string list_of(const page_request& request, const std::vector<received_message>& messages,
+                    const std::vector<std::string>& missing = {}) {
   if (!messages.empty() && std::ranges::none_of(messages, request.may_read))
     throw unreadable_message();
   const page_filter filter{request};
   std::vector<std::string> rows;
   for (const auto& message : messages)
     if (request.may_read(message) && filter.accepts(message)) rows.push_back(listed(message));
-  return json_line{}.raw("messages", json_array(rows)).str();
+  json_line line;
+  if (!missing.empty()) line.texts("missing", missing);
+  return line.raw("messages", json_array(rows)).str();
+}
+
+/// Why a search of all masters is incomplete.
+std::vector<std::string> missing_masters(admin& cluster) {
+  std::vector<std::string> problems;
+  if (const auto absent = cluster.absent_masters({}))
+    for (const auto& one : *absent)
+      problems.push_back(one.problem);
+  return problems;
 }
 
 /// Reads only the queues that can have one of the newest messages, and keeps no bodies.
@@ -190,7 +202,8 @@ std::string find_messages(page_ground& ground, const page_request& request) {
   const topic_name within{request.field("topic")};
   const auto begin = time_in(request, "begin", 0), end = time_in(request, "end", INT64_MAX);
   if (const auto key = request.field_or("key", ""); !key.empty())
-    return list_of(request, value_of(cluster.query_messages(within, key, found_max, begin, end)));
+    return list_of(request, value_of(cluster.query_messages(within, key, found_max, begin, end)),
+                   missing_masters(cluster));
   if (page_filter::is_in(request)) return matches_of(ground, request, within, begin, end);
   const auto count =
     static_cast<int>(std::clamp<std::int64_t>(request.number_or("count", found_max), 1, found_max));
@@ -202,7 +215,8 @@ std::string find_messages(page_ground& ground, const page_request& request) {
                               request.number_or("offset", 0), count)));
   if (begin != 0 || end != INT64_MAX)
     return list_of(
-      request, value_of(cluster.messages_between(within, begin, end, found_max, found_bytes_max)));
+      request, value_of(cluster.messages_between(within, begin, end, found_max, found_bytes_max)),
+      missing_masters(cluster));
   return newest_of(cluster, request, within);
 }
 

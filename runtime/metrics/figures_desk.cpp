@@ -3,6 +3,7 @@
 #include <caf/scoped_actor.hpp>
 #include <utility>
 
+#include "actors/gateway/overload_log.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag_snapshot.hpp"
@@ -97,6 +98,7 @@ node_figures figures_desk::look(std::chrono::milliseconds patience,
   visit here;
   node_figures found;
   found.machine = look_at_machine(0);
+  found.is_overloaded = gateway::was_overloaded(system_.clock().now());
   caf::scoped_actor self{system_};
   const auto ask_within = [&](auto limit, const auto& role, const auto& question) {
     std::optional<decltype(self->request(role, limit, question))> asked;

@@ -224,7 +224,7 @@ void add_groups(family_list& to, const broker_figures& broker, const name_labels
 }
 
 void add_replication(family_list& to, const replication_status& how) {
-  to.gauge("cafmq_broker_is_master", "1: the broker is accepting messages",
+  to.gauge("cafmq_broker_is_master", "1: this replica is the master",
            how.duty == broker_duty::leading || how.duty == broker_duty::pausing);
   if (how.behind_bytes > 0 || !how.master.empty())
     to.gauge("cafmq_replication_behind_bytes",
@@ -408,6 +408,9 @@ std::string metrics_text(const node_figures& figures, wall_time_ms now) {
               static_cast<double>(figures.controller->reigns.size()));
   }
   add_health(all, figures, now);
+  all.gauge("cafmq_sends_overloaded",
+            "1: overload has made this node refuse sends in the last minute",
+            figures.is_overloaded);
   const auto& machine = figures.machine;
   all.gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(machine.memory_bytes));

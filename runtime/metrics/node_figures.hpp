@@ -59,7 +59,8 @@ struct node_figures {
   /// Parts of this node that have not answered in time, such as "broker".
   std::vector<std::string> silent{};
   name_server_status name_server{};
-  site_listing site{}; ///< of its name server
+  site_listing site{};        ///< of its name server
+  bool is_overloaded = false; ///< this process has shed load in the last minute
 };
 
 } // namespace cafmq

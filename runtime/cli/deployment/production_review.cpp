@@ -98,6 +98,13 @@ std::vector<symptom> review_for_production(const settings& node, bool is_clock_s
     return node.has(section) && !is_loopback(bind_address);
   };
   std::vector<symptom> found;
+  constexpr std::int64_t plausible_timeout_ms_min = 100;
+  if (const auto timeout = node.node.send_timeout.count();
+      timeout > 0 && timeout < plausible_timeout_ms_min)
+    found.push_back({note,
+                     "node.sendTimeoutMs is only " + std::to_string(timeout)
+                       + " ms, so even short bursts of sends are refused",
+                     "Set it to the timeout of your producers in milliseconds, usually 3000."});
   if (!is_exposed("broker", node.broker.bind_address)
       && !is_exposed("namesrv", node.name_server.bind_address)
       && !is_exposed("controller", node.controller.bind_address))

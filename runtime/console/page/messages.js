@@ -132,6 +132,7 @@ export const messagesPage = {
       ),
       searchForm(fields, topics),
       found.problem && h('p', {class: 'notice bad', role: 'alert'}, found.problem),
+      lacking(found.missing ?? [], 'messages'),
       fields.topic
         ? !found.problem && messageTable(found.messages, empty(isNewest ? `${fields.topic} has no messages yet.` : none))
         : empty(

@@ -2,6 +2,7 @@
 #include <deque>
 #include <doctest/doctest.h>
 
+#include "actors/gateway/overload_log.hpp"
 #include "actors/gateway/send_admission.hpp"
 #include "actors/support/log.hpp"
 
@@ -51,10 +52,13 @@ TEST_CASE("send_admission: lasting refusals are logged once in 10 s") {
   one.now += 1'000'000h; // the interval applies to the whole process, with its other tests
   one.run(1s, 1, 1);
   CHECK(lines.empty());
+  CHECK_FALSE(was_overloaded(one.now));
   one.run(15s, 3, 1);
   log::set_sink({});
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].sentence.ends_with("node.sendTimeoutMs, which is 3000 ms"));
+  CHECK(was_overloaded(one.now + 45s));
+  CHECK_FALSE(was_overloaded(one.now + 60s));
 }
 
 TEST_CASE("send_admission: at three times its capacity, a broker stays busy and timely") {
