@@ -22,7 +22,8 @@ names the cause. gRPC calls can get a more specific code than the one in the tab
 | Another error | Correct the message, the topic, the permission or the setting |
 
 A dash means that the protocol has no code of its own. If a server reports such an error, it uses the
-code of `system_error`.
+code of `system_error`. A proxy, however, reports `outcome_unknown` with remoting code 14, so that
+clients try another broker. After that code, a message may be stored already.
 
 | Error | Number | Remoting | gRPC | Meaning |
 | --- | --- | --- | --- | --- |"""
