@@ -1,6 +1,8 @@
 #include "runtime/admin/cluster_questions.hpp"
 
+#include <algorithm>
 #include <caf/others.hpp>
+#include <functional>
 #include <thread>
 #include <utility>
 
@@ -8,6 +10,27 @@
 #include "messages/request_rows.hpp"
 
 namespace cafmq {
+
+namespace {
+
+/// For at most the usual time of a switchover.
+void await_switchover(const std::function<bool()>& is_over) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{2};
+  while (!is_over() && std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+}
+
+/// A master that hands over registers as a slave before its successor registers as the master.
+bool may_be_switching(const cluster_info& info) {
+  return std::ranges::any_of(info.brokers, [&](const auto& one) {
+    return one.addresses.size() > 1 && !one.addresses.contains(0)
+           && std::ranges::none_of(info.missing, [&](const auto& lost) {
+                return lost.broker == one.broker && lost.broker_id == 0;
+              });
+  });
+}
+
+} // namespace
 
 void refuse(errc code, std::string sentence) { throw refused{{code, std::move(sentence)}}; }
 
@@ -30,18 +53,28 @@ cluster_questions::response cluster_questions::call_broker(const std::string& ad
 cluster_questions::response
 cluster_questions::or_from_successor(response first, const broker_info& master,
                                      const caf::message& request) const {
-  constexpr std::chrono::seconds switchover_limit{2};
-  constexpr std::chrono::milliseconds interval{20};
   if (first || master.id != 0 || code_of(first.error()) != errc::is_slave) return first;
-  for (const auto end = std::chrono::steady_clock::now() + switchover_limit;
-       std::chrono::steady_clock::now() < end; std::this_thread::sleep_for(interval)) {
+  std::string successor;
+  await_switchover([&] {
     const auto known = try_name_server<cluster_info>(get_cluster_info{});
-    if (!known) break;
+    if (!known) return true;
     for (const auto& one : brokers_of(*known))
       if (one.name == master.name && one.id == 0 && one.address != master.address)
-        return call_broker(one.address, request);
-  }
-  return first;
+        successor = one.address;
+    return !successor.empty();
+  });
+  if (successor.empty()) return first;
+  return call_broker(successor, request);
+}
+
+cluster_info cluster_questions::info_after_switchover() const {
+  cluster_info known;
+  await_switchover([&] {
+    known = info();
+    return !may_be_switching(known) || *has_waited_in_vain_;
+  });
+  *has_waited_in_vain_ = may_be_switching(known);
+  return known;
 }
 
 bool is_chosen(const broker_choice& where, const cluster_name& cluster, const broker_name& broker) {
@@ -191,7 +224,7 @@ cluster_questions::call_many(const broker_info& broker,
 }
 
 std::vector<broker_info> cluster_questions::masters(const broker_choice& where) const {
-  const auto known = info();
+  const auto known = info_after_switchover();
   auto found = brokers_of(known);
   std::erase_if(found, [&](const broker_info& broker) {
     return broker.id != 0 || !is_chosen(where, broker.cluster, broker.name);
@@ -202,6 +235,8 @@ std::vector<broker_info> cluster_questions::masters(const broker_choice& where) 
       refuse(errc::broker_not_exist, "broker " + broker.broker.value + " at " + broker.address
                                        + " has been missing for " + duration_text(broker.missing_ms)
                                        + "; start it again");
+  if (const auto absent = absent_masters_in(known, where); !absent.empty())
+    refuse(errc::broker_not_exist, absent.front().problem + "; see cafmq doctor");
   std::string wanted;
   if (!where.broker.empty()) wanted += " " + where.broker;
   if (!where.cluster.empty()) wanted += " in cluster " + where.cluster;
@@ -211,7 +246,7 @@ std::vector<broker_info> cluster_questions::masters(const broker_choice& where) 
 }
 
 cluster_questions::found_masters cluster_questions::find_masters() const {
-  const auto known = info();
+  const auto known = info_after_switchover();
   found_masters found{brokers_of(known), absent_masters_in(known, {})};
   std::erase_if(found.there, [](const broker_info& broker) { return broker.id != 0; });
 

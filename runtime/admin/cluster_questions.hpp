@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <caf/expected.hpp>
 #include <caf/scoped_actor.hpp>
 #include <memory>
@@ -124,6 +125,8 @@ public:
   }
 
   cluster_info info() const { return ask_name_server<cluster_info>(get_cluster_info{}); }
+  /// The same, but if a broker name is between two masters, it waits briefly for the next one.
+  cluster_info info_after_switchover() const;
   /// Those in the routes.
   std::vector<broker_info> brokers() const { return brokers_of(info()); }
   /// At least one. Error: broker_not_exist; the sentence says whether they are missing.
@@ -197,6 +200,8 @@ private:
   }
 
   std::shared_ptr<client_core> core_;
+  /// A lasting lack of a master delays only the first call.
+  std::shared_ptr<std::atomic<bool>> has_waited_in_vain_ = std::make_shared<std::atomic<bool>>();
 };
 
 /// Whether an operation for these brokers concerns this one.

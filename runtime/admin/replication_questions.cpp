@@ -294,7 +294,7 @@ caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
 
 std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
                                                const broker_choice& where) {
-  const auto known = cluster.info();
+  const auto known = cluster.info_after_switchover();
   auto result = absent_masters_in(known, where);
   const auto brokers = brokers_of(known);
   const auto master = std::ranges::find_if(brokers, [&](const broker_info& one) {

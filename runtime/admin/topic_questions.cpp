@@ -282,7 +282,7 @@ ensured_topic ensure_topic(const cluster_questions& cluster, const topic_name& t
   if (const auto named = check_name(topic); !named) refuse(named.error());
   const bool compacts = cleanup == cleanup_policy::compaction;
   auto masters = cluster.masters(where);
-  auto absent = absent_masters_in(cluster.info(), where);
+  auto absent = absent_masters_in(cluster.info_after_switchover(), where);
   if (keep_to_its_brokers(cluster, topic, compacts, masters))
     absent.clear();
   else if (compacts && masters.size() + absent.size() > 1)
