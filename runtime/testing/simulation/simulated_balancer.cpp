@@ -1,6 +1,7 @@
 #include "runtime/testing/simulation/simulated_balancer.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <vector>
 
 #include "messages/reachability.hpp"
@@ -9,9 +10,13 @@
 
 namespace cafmq::simulation {
 
-void simulated_balancer::start_health_checks() {
+void simulated_balancer::start_health_checks(bool has_two_sites) {
   checks_health_ = true;
-  check_health();
+  const server_health health{has_two_sites};
+  for (const auto& proxy : proxies_) {
+    repeat_check(proxy, &simulated_balancer::probe_readiness, health, unready_);
+    repeat_check(proxy, &simulated_balancer::probe_links, health, unreachable_);
+  }
 }
 
 std::string simulated_balancer::route(const std::string& client, const std::string& address) {
@@ -31,27 +36,49 @@ std::string simulated_balancer::next_proxy(const std::string& client) {
   return usable.empty() ? proxy_address : usable[turn_++ % usable.size()];
 }
 
-void simulated_balancer::check_health() {
-  for (const auto& proxy : proxies_)
-    if (!cluster_.runs(proxy) || cluster_.is_frozen(proxy))
-      take_result(proxy, false);
+void simulated_balancer::repeat_check(const std::string& proxy, probe check, server_health health,
+                                      std::set<std::string>& failed) {
+  const auto is_over = std::make_shared<bool>(false);
+  const on_result finish = [=, this, &proxy, &failed](bool is_ready) mutable {
+    if (std::exchange(*is_over, true)) return;
+    const auto pause = health.take_result(is_ready);
+    if (health.is_up())
+      failed.erase(proxy);
     else
-      cluster_.system.request_then<name_server_status>(
-        cluster_.name_server(proxy), get_name_server_status{},
-        [this, &proxy](const caf::expected<name_server_status>& status) {
-          take_result(proxy, status && status->obstacle.empty());
-        });
-  cluster_.system.later(check_interval, [this] { check_health(); });
+      failed.insert(proxy);
+    update_clients(proxy);
+    cluster_.system.later(
+      pause, [=, this, &proxy, &failed] { repeat_check(proxy, check, health, failed); });
+  };
+  (this->*check)(proxy, finish);
+  if (!*is_over) cluster_.system.later(server_health::check_timeout, [finish] { finish(false); });
 }
 
-void simulated_balancer::take_result(const std::string& proxy, bool is_ready) {
-  for (const auto& client : clients_) {
-    const auto from = cluster_.process(client), to = cluster_.process(proxy);
-    if (is_ready && !cluster_.network.is_cut(from, to))
+void simulated_balancer::probe_readiness(const std::string& proxy, const on_result& then) {
+  if (!cluster_.runs(proxy)) return then(false);
+  if (cluster_.is_frozen(proxy)) return;
+  cluster_.system.request_then<name_server_status>(
+    cluster_.name_server(proxy), get_name_server_status{},
+    [then](const caf::expected<name_server_status>& status) {
+      then(status && status->obstacle.empty());
+    });
+}
+
+void simulated_balancer::probe_links(const std::string& proxy, const on_result& then) {
+  if (std::ranges::none_of(clients_, [&](const auto& client) { return is_cut(client, proxy); }))
+    then(true);
+}
+
+bool simulated_balancer::is_cut(const std::string& client, const std::string& proxy) const {
+  return cluster_.network.is_cut(cluster_.process(client), cluster_.process(proxy));
+}
+
+void simulated_balancer::update_clients(const std::string& proxy) {
+  for (const auto& client : clients_)
+    if (!unready_.contains(proxy) && !(unreachable_.contains(proxy) && is_cut(client, proxy)))
       down_.erase({client, proxy});
     else if (down_.emplace(client, proxy).second)
-      cluster_.network.reset(from, to);
-  }
+      cluster_.network.reset(cluster_.process(client), cluster_.process(proxy));
 }
 
 } // namespace cafmq::simulation

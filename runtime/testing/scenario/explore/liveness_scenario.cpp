@@ -5,7 +5,7 @@
 
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
 #include "runtime/testing/scenario/liveness_scope.hpp"
-#include "runtime/testing/simulation/simulated_balancer.hpp"
+#include "runtime/testing/simulation/server_health.hpp"
 
 namespace cafmq::scenario {
 
@@ -36,7 +36,7 @@ public:
       has_sdk_clients(story_) || (has_remoting_clients(story_) && !story_.has_route_push);
     story_.has_health_checks = story_.proxies;
     story_.pause_max =
-      promised_pause + (story_.proxies ? simulation::simulated_balancer::check_interval : 0s);
+      promised_pause + (story_.proxies ? simulation::server_health::check_interval : 0s);
     add_faults();
     // The longer runs outlast an invisible time, and show a cluster that recovers and fails again.
     story_.lasts = now_ + *story_.pause_max + random_.one_of({2s, 2s, 2s, 8s, 8s, 33s});

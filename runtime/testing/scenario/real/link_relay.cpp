@@ -177,16 +177,19 @@ public:
 
   void set_health(const std::string& name, bool is_up) {
     const std::lock_guard lock{mutex_};
-    auto& node = nodes_[name];
-    node.is_up = is_up;
-    node.cut_clients.clear();
-    for (const auto& [client, process] : processes_)
-      if (rules_.between(client, name).is_cut || rules_.between(name, client).is_cut)
-        node.cut_clients.insert(client);
-    for (auto& one : connections_)
-      if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name))
-        one.is_over = true;
-    wake();
+    nodes_[name].is_up = is_up;
+    close_unhealthy(name);
+  }
+
+  bool has_cut_link(const std::string& name) {
+    const std::lock_guard lock{mutex_};
+    return !cut_clients_of(name).empty();
+  }
+
+  void set_link_health(const std::string& name, bool is_up) {
+    const std::lock_guard lock{mutex_};
+    nodes_[name].cut_clients = is_up ? std::set<std::string>{} : cut_clients_of(name);
+    close_unhealthy(name);
   }
 
   void set_process(const std::string& name, pid_t process) {
@@ -209,6 +212,22 @@ private:
       return is_up && !cut_clients.contains(client);
     }
   };
+
+  std::set<std::string> cut_clients_of(const std::string& name) const {
+    std::set<std::string> clients;
+    for (const auto& [client, process] : processes_)
+      if (rules_.between(client, name).is_cut || rules_.between(name, client).is_cut)
+        clients.insert(client);
+    return clients;
+  }
+
+  void close_unhealthy(const std::string& name) {
+    const auto& node = nodes_[name];
+    for (auto& one : connections_)
+      if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name))
+        one.is_over = true;
+    wake();
+  }
 
   void listen(relay_port& port) const {
     if (port.listener >= 0) return;
@@ -435,6 +454,10 @@ std::uint16_t link_relay::balance(const std::vector<server>& servers,
 }
 void link_relay::set_health(const std::string& node, bool is_up) {
   inside_->set_health(node, is_up);
+}
+bool link_relay::has_cut_link(const std::string& node) { return inside_->has_cut_link(node); }
+void link_relay::set_link_health(const std::string& node, bool is_up) {
+  inside_->set_link_health(node, is_up);
 }
 void link_relay::open(const std::string& node) { inside_->set_open(node, true); }
 void link_relay::close(const std::string& node) { inside_->set_open(node, false); }

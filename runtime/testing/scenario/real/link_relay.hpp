@@ -38,9 +38,13 @@ public:
   /// none, a connection waits for `patience`. A client's link to a server stands for the
   /// balancer's.
   std::uint16_t balance(const std::vector<server>& servers, std::chrono::milliseconds patience);
-  /// The result of a health check. The balancers close their connections to a server that is down.
-  /// From now on it is also down for the clients whose link to it is cut.
+  /// The result of the health checks. The balancers close their connections to a server that is
+  /// down.
   void set_health(const std::string& node, bool is_up);
+  /// Whether a health check over the link of some process would get no response.
+  bool has_cut_link(const std::string& node);
+  /// Like `set_health`, but only for the clients whose link to the node is cut now.
+  void set_link_health(const std::string& node, bool is_up);
   /// A dead node refuses connections. An open one takes them as soon as it listens itself.
   void open(const std::string& node);
   void close(const std::string& node);

@@ -84,9 +84,11 @@ void real_cluster::start() {
   client_.emplace(files_.operator_config(), client_callbacks{.log = [](const log_line&) {}});
   throw_unless_empty(await([&] { return unsynced(); }, cluster_start_limit));
   if (scenario_.has_health_checks)
-    for (const auto& node : all_name_servers(scenario_))
+    for (const auto& node : all_name_servers(scenario_)) {
       health_checks_.push_back(
         check_health(relay_, node, files_.ports_of(node).console, has_standby(scenario_)));
+      health_checks_.push_back(check_links(relay_, node, has_standby(scenario_)));
+    }
 }
 
 std::string real_cluster::await(const std::function<std::string()>& problem,

@@ -159,7 +159,7 @@ caf::error virtual_performance::open(const story& of) {
         &virtual_performance::configure_groups, &virtual_performance::create_lanes,
         &virtual_performance::set_first_offsets})
     if (auto problem = (this->*step)()) return problem;
-  if (story_.has_health_checks) cluster_.balancer.start_health_checks();
+  if (story_.has_health_checks) cluster_.balancer.start_health_checks(has_standby(story_));
   cluster_.system.advance(10ms);
   for (const auto& client : story_.clients)
     if (is_there_at_first(story_, client.name))

@@ -177,4 +177,20 @@ TEST_CASE_FIXTURE(two_ends, "link_relay: a balancer skips dead servers, and drop
   CHECK(shop.hear() == "-");
 }
 
+TEST_CASE_FIXTURE(two_ends, "link_relay: a balancer drops a cut link once its checks have failed") {
+  port = links.balance({{"broker-a", port}}, {});
+  test_socket shop{dial()};
+  auto broker = accept();
+  links.set_link_health("broker-a", false); // for other clients
+  shop.say("hello");
+  CHECK(broker.hear() == "hello");
+  CHECK_FALSE(links.has_cut_link("broker-a"));
+  act(deed::cut);
+  CHECK(links.has_cut_link("broker-a"));
+  links.set_health("broker-a", true);
+  CHECK_FALSE(shop.hears_something(silence_ms));
+  links.set_link_health("broker-a", false);
+  CHECK(shop.hear() == "-");
+}
+
 } // namespace link_relay_test
