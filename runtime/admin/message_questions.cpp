@@ -196,7 +196,10 @@ received_message view_message(const cluster_questions& cluster, const std::strin
     if (!found.empty()) return found.back(); // the newest, as RocketMQ's clients do
     rest = rest.subspan(some.size());
   }
-  refuse_not_found("there is no message with the id " + id, cluster.find_masters().missing);
+  // Brokers leave out the messages of other topics.
+  const auto& user = cluster.core().config().access_key;
+  const auto scope = user.empty() ? "" : " in the topics that user " + user + " may read";
+  refuse_not_found("there is no message with the id " + id + scope, cluster.find_masters().missing);
 }
 
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id) {

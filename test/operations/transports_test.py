@@ -54,7 +54,10 @@ def test_settings_lanes_and_users(nodes):
     sent, = nodes.ask("produce orders", text="found")
     assert nodes.ask("message show", sent["offsetMsgId"])[0]["msgId"] == sent["msgId"]
 
-    nodes.add_user("anna", "Topic:orders Pub")
+    nodes.add_user("anna", "Topic:orders Pub", password="of-anna-alone")
+    file = nodes.folder / "anna.json"
+    file.write_text(json.dumps({"client": {"accessKey": "anna", "secretKey": "of-anna-alone"}}))
+    assert "in the topics that user anna may read" in nodes.run("message show", sent["msgId"], "--config", file, code=3).stderr
     nodes.run("acl deny anna Topic:wages Sub")
     nodes.run("acl remove anna Topic:orders")
     assert [line["resource"] for line in nodes.ask("acl list anna")] == ["Topic:wages"]
