@@ -60,7 +60,7 @@ std::optional<timer_mark> newest_timer_mark(const inspection::stopped_store& sto
   const inspection::queue_records marks{store, {{std::string{timer_marks_topic}}, {0}}};
   for (auto at = marks.end() + -1; at >= marks.first(); at = at + -1)
     if (const auto record = marks.record(at))
-      if (const auto mark = read_timer_mark(record->body)) return mark;
+      if (const auto mark = read_timer_mark(record->body, record->properties)) return mark;
   return std::nullopt;
 }
 

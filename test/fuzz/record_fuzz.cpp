@@ -2,6 +2,7 @@
 // compressed bodies, ids. Built with -DCAFMQ_FUZZ=ON by clang; run: build-fuzz/test/record_fuzz
 // -max_total_time=60
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "messages/codec/compression.hpp"
@@ -9,6 +10,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/codec/record_checksum.hpp"
+#include "messages/codec/timer_mark.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace cafmq;
@@ -34,5 +36,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (int kind : {0, 1, 2})
     static_cast<void>(decompress(text, 1 | (kind << 8), 1 << 20));
   static_cast<void>(parse_offset_message_id(text));
+  const auto body = text.substr(0, text.find('\n'));
+  if (const auto mark = read_timer_mark(body, text.substr(std::min(body.size() + 1, size))))
+    if (read_timer_mark(to_text(*mark), to_properties(*mark)) != mark) std::abort();
   return 0;
 }

@@ -133,6 +133,8 @@ void begin_at(timer_pointer self, const timer_mark& known) {
   auto& state = self->state;
   // The clock may have been set back since the former master has delivered its last ones.
   state.index.emplace(known, std::max(state.parts.clock(), state.parts.newest_stored));
+  // The next master will find only store times of this clock, so the mark must tell it.
+  state.wants_mark = state.parts.newest_stored > state.parts.clock();
   state.found = due_batches{state.parts.batch_bytes_max};
   add_new(self);
   watch(self);
@@ -147,7 +149,7 @@ void begin(timer_pointer self) {
     auto known_end = self->state.parts.former_end;
     if (found != nullptr)
       for_each_record(found->records.span(), [&](const record_view& record) {
-        mark = read_timer_mark(record.body);
+        mark = read_timer_mark(record.body, record.properties);
         known_end = std::min(known_end, self->state.parts.end_before(record.position));
       });
     if (mark) return begin_at(self, confined(*mark, known_end));
@@ -203,12 +205,15 @@ std::chrono::milliseconds write_mark(timer_pointer self) {
     return std::chrono::ceil<std::chrono::milliseconds>(rest);
   state.wants_mark = false;
   state.next_mark = self->clock().now() + between_marks;
-  const auto text = to_text(state.index->mark());
+  const auto progress = state.index->mark();
+  const auto text = to_text(progress);
+  const auto properties = to_properties(progress);
   due_batch mark{{{std::string{timer_marks_topic}}, {0}}, 1, {}, false};
   draft d;
   d.topic = timer_marks_topic;
   d.born_timestamp = state.parts.clock();
   d.body = text;
+  d.properties = properties;
   encode_draft(mark.drafts, d);
   state.is_writing_mark = true;
   deliver(self, state.parts.broker, message_type::delay, {std::move(mark)}, [self] {

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <functional>
 #include <iterator>
+#include <utility>
 
 #include "actors/broker/deferred/due_batches.hpp"
 #include "config/planted_bug.hpp"
@@ -14,17 +15,21 @@ namespace cafmq {
 namespace {
 
 constexpr std::int64_t timers_per_block = 512;
+constexpr std::size_t earlier_ranges_max = 64;
 
 } // namespace
 
 timer_mark confined(timer_mark mark, queue_offset end) {
   mark.seen = std::min(mark.seen, end);
   mark.first = std::min(mark.first, end);
+  for (auto& one : mark.earlier)
+    one.seen = std::min(one.seen, end);
   return mark;
 }
 
 timer_index::timer_index(const timer_mark& known, wall_time_ms now)
-    : known_(known), began_(now), next_(known.first), until_(known.until) {}
+    : known_(known), began_(std::max({now, known.until, known.in_doubt_until})),
+      next_(known.first), newest_{known.until, known.seen}, earlier_(known.earlier) {}
 
 void timer_index::add(std::int64_t code) {
   const auto offset = next_.value;
@@ -42,7 +47,24 @@ void timer_index::add(std::int64_t code) {
 
 void timer_index::skip_to(queue_offset offset) { next_ = std::max(next_, offset); }
 
-timer_mark timer_index::mark() const { return {until_, next_, first_open({0})}; }
+timer_mark timer_index::mark() const {
+  timer_mark result{newest_.until, newest_.seen, first_open({0})};
+  std::ranges::copy_if(earlier_, std::back_inserter(result.earlier),
+                       [&](const timer_range& one) { return one.seen > result.first; });
+  if (began_ > result.until && !open_.empty()) result.in_doubt_until = began_;
+  return result;
+}
+
+/// T4: progress never shrinks. Beyond the limit, the range that the clock will reach first is
+/// dropped, and its timers are found by their keys.
+void timer_index::advance(timer_range taken) {
+  earlier_.push_back(std::exchange(newest_, taken));
+  const auto first = first_open({0});
+  std::erase_if(earlier_,
+                [&](const timer_range& one) { return taken.includes(one) || one.seen <= first; });
+  if (earlier_.size() > earlier_ranges_max)
+    earlier_.erase(std::ranges::min_element(earlier_, {}, &timer_range::until));
+}
 
 queue_offset timer_index::first_open(queue_offset from) const {
   for (auto one = open_.upper_bound(from.value - timers_per_block); one != open_.end(); ++one)
@@ -93,7 +115,7 @@ std::vector<due_timer> timer_index::take_due(wall_time_ms now, std::size_t count
     taken_.push_back(first.offset);
     due.push_back({{first.offset}, first.due <= began_ + looked_back_for});
   }
-  until_ = waiting_.empty() ? now : std::min(now, waiting_.front().due - 1);
+  advance({waiting_.empty() ? now : std::min(now, waiting_.front().due - 1), next_});
   std::ranges::sort(due, {}, &due_timer::offset);
   return due;
 }
@@ -109,7 +131,7 @@ void timer_index::finish() {
   for (const auto offset : taken_)
     close(offset);
   taken_.clear();
-  recalled_.expire(until_);
+  recalled_.expire(newest_.until);
 }
 
 void timer_index::close(std::int64_t offset) {

@@ -70,9 +70,10 @@ private:
   };
   void put(std::int64_t offset, wall_time_ms due);
   void close(std::int64_t offset);
+  void advance(timer_range taken);
 
   timer_mark known_;
-  wall_time_ms began_;
+  wall_time_ms began_; ///< the latest time that the clock of a former master has reached
   queue_offset next_;
   /// A bit for each undelivered message, in blocks by their first offsets. One long timer must not
   /// cost memory for all that were delivered after it.
@@ -82,7 +83,8 @@ private:
   std::deque<queue_offset> unread_; ///< ascending
   recall_table recalled_;
   std::vector<std::int64_t> taken_;
-  wall_time_ms until_ = 0;
+  timer_range newest_;               ///< what the last `take_due` has left nothing of
+  std::vector<timer_range> earlier_; ///< of former ones, unless a later one includes them
 };
 
 } // namespace cafmq

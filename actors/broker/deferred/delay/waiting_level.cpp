@@ -55,6 +55,16 @@ bool waiting_level::was_delivered(const record_view& record) const {
          && (std::abs(due - began_) > looked_back_for || record.position < log_begin_);
 }
 
+/// Deliveries that the progress does not count are its next messages, even if the clock was set
+/// back and they do not look due.
+bool waiting_level::may_be_delivered(const record_view& record) {
+  const auto stored = record.store_timestamp;
+  if (!first_stored_ && record.offset >= known_) first_stored_ = stored;
+  return stored + delay_.count() <= began_ + looked_back_for
+         || record.offset < std::min(seen_end_, first_end_)
+         || (stored < began_ && stored <= first_stored_.value_or(stored) + looked_back_for);
+}
+
 std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t bytes_max,
                                                const topic_deletions& deletions, bool moves) {
   due_batches batches{bytes_max};
@@ -72,12 +82,10 @@ std::vector<due_batch> waiting_level::take_due(wall_time_ms now, std::size_t byt
     if (was_delivered(record)) continue;
     auto message = for_consumers(record);
     if (!message || deletions.covers(message->own.topic.value, record.position)) continue;
-    const bool may_be_there = record.store_timestamp + delay_.count() <= began_ + looked_back_for
-                              || record.offset < std::min(seen_end_, first_end_);
     if (moves)
       batches.add_moving(as_timer(record, due));
     else
-      batches.add(std::move(*message), may_be_there, record.position);
+      batches.add(std::move(*message), may_be_delivered(record), record.position);
   }
   taken_ = std::max(taken_, next_);
   return batches.take();

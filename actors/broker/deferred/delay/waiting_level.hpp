@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -41,10 +42,13 @@ public:
 private:
   wall_time_ms due_time(const record_view& record, wall_time_ms now);
   bool was_delivered(const record_view& record) const;
+  bool may_be_delivered(const record_view& record);
 
   std::chrono::milliseconds delay_;
   queue_offset known_; ///< everything before was delivered, as far as is known
   wall_time_ms began_;
+  std::optional<wall_time_ms>
+    first_stored_; ///< the store time of the first message from `known_` on
   queue_offset next_;
   queue_offset taken_;
   log_position log_begin_;

@@ -232,7 +232,7 @@ pending_rule pending_rules::of_timers(bool marks) const {
   queue_offset mark_offset;
   log_position mark_position;
   offer_newest(contents_, only_queue_of(timer_marks_topic), [&](const record_view& record) {
-    const auto read = read_timer_mark(record.body);
+    const auto read = read_timer_mark(record.body, record.properties);
     if (!read) return false;
     mark = *read;
     mark_offset = record.offset;

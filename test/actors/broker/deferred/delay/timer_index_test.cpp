@@ -1,4 +1,6 @@
 #include <doctest/doctest.h>
+#include <random>
+#include <set>
 
 #include "actors/broker/deferred/delay/timer_index.hpp"
 
@@ -112,6 +114,73 @@ TEST_CASE("timer_index: a mark is read as it was written, and nothing else") {
   CHECK(read_timer_mark(to_text(mark)) == mark);
   for (const auto* wrong : {"", "1", "1 2", "1 2 3 4", "1 2 -3", "1 2 x", " 1 2 3", "1 2 3 "})
     CHECK_FALSE(read_timer_mark(wrong));
+}
+
+TEST_CASE("timer_index: the properties of a mark are optional, and leave its body as released") {
+  const timer_mark mark{start, {7}, {3}, {{start + 9, {4}}, {start + 5, {6}}}, start + 20};
+  CHECK(to_text(mark) == "1800000000000 7 3");
+  CHECK(read_timer_mark(to_text(mark), to_properties(mark)) == mark);
+  const timer_mark plain{start, {7}, {3}};
+  CHECK(to_properties(plain).empty());
+  for (const auto* wrong : {"1", "1 2 3", "1 x", "1 -2"})
+    CHECK(read_timer_mark(to_text(mark), std::string{"DELIVERED_EARLIER\x01"} + wrong) == plain);
+  CHECK(confined(mark, {5}).earlier
+        == std::vector<timer_range>{{start + 9, {4}}, {start + 5, {5}}});
+}
+
+TEST_CASE("T4: a mark covers exactly the finished timers, however the clock jumps") {
+  for (std::uint32_t seed = 1; seed <= 50; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random{seed};
+    const auto any_time = [&] { return start + static_cast<wall_time_ms>(random() % 1'000); };
+    std::vector<wall_time_ms> codes;
+    std::set<std::int64_t> delivered;
+    timer_mark mark;
+    for (int master = 0; master < 4; ++master) {
+      timer_index index{mark, any_time()};
+      while (index.next().value < std::ssize(codes))
+        index.add(codes[static_cast<std::size_t>(index.next().value)]);
+      for (int round = 0; round < 10; ++round) {
+        for (auto count = random() % 5; count > 0; --count)
+          index.add(codes.emplace_back(any_time()));
+        for (const auto offset : take(index, any_time(), 1'000))
+          REQUIRE(delivered.insert(offset).second);
+        mark = *read_timer_mark(to_text(index.mark()), to_properties(index.mark()));
+        for (std::int64_t at = 0; const auto code : codes) {
+          REQUIRE(mark.covers({at}, code) == delivered.contains(at));
+          ++at;
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("T4: an unmarked delivery stays in doubt after the clock was set back") {
+  constexpr wall_time_ms hour = 3'600'000;
+  timer_index second{{}, start}; // the first master delivered it at `start`, and crashed
+  second.add(start);
+  CHECK(take(second, start - 80 * hour).empty());
+  timer_index third{second.mark(), start - 30 * hour};
+  third.add(start);
+  third.add(start + hour);
+  const auto due = third.take_due(start + hour, 10);
+  REQUIRE(due.size() == 2);
+  CHECK(due[0].may_be_there);
+  CHECK_FALSE(due[1].may_be_there);
+  third.finish();
+  CHECK(to_properties(third.mark()).empty());
+}
+
+TEST_CASE("timer_index: a clock that keeps going back does not grow the mark without a limit") {
+  timer_index index{{}, start};
+  index.add(start + 1);
+  for (wall_time_ms back = 0; back < 200; ++back) {
+    index.add(start - back);
+    CHECK(take(index, start - back).size() == 1);
+  }
+  CHECK(index.mark().earlier.size() == 64);
+  CHECK(index.mark().covers({1}, start));
+  CHECK_FALSE(index.mark().covers({0}, start + 1));
 }
 
 TEST_CASE("timer_index: it knows which timers are finished, also under the next leader") {

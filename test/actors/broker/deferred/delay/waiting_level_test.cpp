@@ -149,6 +149,17 @@ TEST_CASE(
   CHECK(batches.back().not_before == log_position{2'900});
 }
 
+TEST_CASE("T2: the next messages are looked for if the clock went back by less than their delay") {
+  constexpr wall_time_ms minute = 60'000;
+  waiting_level level{2h, {0}, start + 60 * minute};
+  level.take(level_queue{}.add(start).add(start + 1'000).add(start + 2 * minute).pulled());
+  const auto batches = level.take_due(start + 122 * minute, 1'000'000, {});
+  REQUIRE(batches.size() == 3);
+  CHECK(batches[0].may_be_there);
+  CHECK(batches[1].may_be_there);
+  CHECK_FALSE(batches[2].may_be_there);
+}
+
 TEST_CASE("T2: a delivered message whose segment is gone is not looked for again") {
   waiting_level level{5s, {2}, start + 6'000};
   level.take(level_queue{}.add(start).add(start).add(start).pulled(), log_position{100});
