@@ -73,12 +73,17 @@ bool simulated_balancer::is_cut(const std::string& client, const std::string& pr
   return cluster_.network.is_cut(cluster_.process(client), cluster_.process(proxy));
 }
 
+/// No response to a check crosses a cut link, whatever it says.
 void simulated_balancer::update_clients(const std::string& proxy) {
-  for (const auto& client : clients_)
-    if (!unready_.contains(proxy) && !(unreachable_.contains(proxy) && is_cut(client, proxy)))
+  for (const auto& client : clients_) {
+    const bool is_silent = is_cut(client, proxy);
+    if ((is_silent ? unreachable_ : unready_).contains(proxy)) {
+      if (down_.emplace(client, proxy).second)
+        cluster_.network.reset(cluster_.process(client), cluster_.process(proxy));
+    } else if (!is_silent) {
       down_.erase({client, proxy});
-    else if (down_.emplace(client, proxy).second)
-      cluster_.network.reset(cluster_.process(client), cluster_.process(proxy));
+    }
+  }
 }
 
 } // namespace cafmq::simulation

@@ -177,7 +177,7 @@ public:
 
   void set_health(const std::string& name, bool is_up) {
     const std::lock_guard lock{mutex_};
-    nodes_[name].is_up = is_up;
+    with_current_cuts(name).is_up = is_up;
     close_unhealthy(name);
   }
 
@@ -188,7 +188,8 @@ public:
 
   void set_link_health(const std::string& name, bool is_up) {
     const std::lock_guard lock{mutex_};
-    nodes_[name].cut_clients = is_up ? std::set<std::string>{} : cut_clients_of(name);
+    for (auto& [client, is_up_for_it] : with_current_cuts(name).cut_clients)
+      is_up_for_it = is_up_for_it && is_up;
     close_unhealthy(name);
   }
 
@@ -206,10 +207,12 @@ public:
 private:
   struct node_state {
     bool is_up = true;
-    std::set<std::string> cut_clients; ///< at its last health check
+    /// Whether it is up for each client whose link was cut at the last health check.
+    std::map<std::string, bool> cut_clients;
 
     bool is_up_for(const std::string& client) const {
-      return is_up && !cut_clients.contains(client);
+      const auto cut = cut_clients.find(client);
+      return cut == cut_clients.end() ? is_up : cut->second;
     }
   };
 
@@ -219,6 +222,16 @@ private:
       if (rules_.between(client, name).is_cut || rules_.between(name, client).is_cut)
         clients.insert(client);
     return clients;
+  }
+
+  /// No response to a check crosses a cut link, so its client keeps what it knew before.
+  node_state& with_current_cuts(const std::string& name) {
+    auto& node = nodes_[name];
+    std::map<std::string, bool> cut;
+    for (const auto& client : cut_clients_of(name))
+      cut[client] = node.is_up_for(client);
+    node.cut_clients = std::move(cut);
+    return node;
   }
 
   void close_unhealthy(const std::string& name) {

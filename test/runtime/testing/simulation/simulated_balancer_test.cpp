@@ -41,6 +41,14 @@ TEST_CASE_FIXTURE(three_proxies, "simulated_balancer: a silent server is down af
   CHECK(used_after(100ms) == addresses{"a:9876", "c:9876"});
 }
 
+TEST_CASE_FIXTURE(three_proxies, "simulated_balancer: no result of a check crosses a cut link") {
+  cluster.freeze("a");
+  CHECK(used_after(2'000ms).size() == 3);
+  cluster.change_link("a", "shop", [](link_state& link) { link.is_cut = true; });
+  CHECK(used_after(2'550ms).size() == 3); // for other clients, it is down after 3.1 s
+  CHECK(used_after(100ms) == addresses{"b:9876", "c:9876"});
+}
+
 TEST_CASE_FIXTURE(three_proxies, "simulated_balancer: one failed check changes nothing") {
   cluster.freeze("a");
   CHECK(used_after(1'550ms).size() == 3);

@@ -170,9 +170,6 @@ TEST_CASE_FIXTURE(two_ends, "link_relay: a balancer skips dead servers, and drop
   auto broker = accept();
   shop.say("hello");
   CHECK(broker.hear() == "hello");
-  act(deed::cut);
-  broker.say("held");
-  CHECK_FALSE(shop.hears_something(silence_ms));
   links.set_health("broker-a", false);
   CHECK(shop.hear() == "-");
 }
@@ -187,7 +184,8 @@ TEST_CASE_FIXTURE(two_ends, "link_relay: a balancer drops a cut link once its ch
   CHECK_FALSE(links.has_cut_link("broker-a"));
   act(deed::cut);
   CHECK(links.has_cut_link("broker-a"));
-  links.set_health("broker-a", true);
+  broker.say("held");
+  links.set_health("broker-a", false); // that response is held, too
   CHECK_FALSE(shop.hears_something(silence_ms));
   links.set_link_health("broker-a", false);
   CHECK(shop.hear() == "-");
