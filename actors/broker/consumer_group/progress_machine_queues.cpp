@@ -12,7 +12,7 @@ void progress_machine::send_assignment(const group_member& who) {
   if (assigned.revision == 0) return;
   queue_assignment message{group_, broker_, assigned.revision, {}};
   for (auto& queue : assigned.queues) {
-    resets_.acquire(who.client, queue);
+    if (!is_choosing(who.client)) resets_.acquire(who.client, queue);
     const auto [committed, history] = offsets_.find(queue);
     message.queues.push_back({std::move(queue), committed, history});
   }
@@ -75,6 +75,9 @@ caf::expected<queue_claimed> progress_machine::claim(const group_member& who,
   if (membership_.model() == message_model::broadcasting)
     return queue_claimed{true, carried_.check_broadcast_claim(wanted)};
   if (!claim_exclusive(who, wanted.queue, now)) return queue_claimed{};
+  // A member that chooses its queues learns of a reset when it pulls, and claims only after that.
+  // Its lock, or an assignment that it ignores, does not show that it has moved.
+  resets_.acquire(who.client, wanted.queue);
   const auto stored = offsets_.find(wanted.queue).offset;
   auto checked = wanted;
   // The topic may have been deleted while the client waited for the queue.
@@ -97,7 +100,7 @@ bool progress_machine::claim_shared(const group_member& who, const local_queue& 
                                     time_point now) {
   if (resets_.pending().contains(queue)) return false;
   const auto outcome = owners_.claim(who, queue, now);
-  if (outcome.is_granted) resets_.acquire(who.client, queue);
+  if (outcome.is_granted && !is_choosing(who.client)) resets_.acquire(who.client, queue);
   if (!outcome.told.empty()) after_owner_change(outcome.told);
   return outcome.is_granted;
 }

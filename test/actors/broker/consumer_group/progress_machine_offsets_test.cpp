@@ -143,6 +143,10 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: each connection is moved until the
   SUBCASE("at the same master") {}
   SUBCASE("after a failover") { fail_over(); }
   CHECK(is_moved_again());
+  machine.hear(a, now);
+  machine.lock(a, {first}, now); // an orderly consumer locks before it pulls
+  confirm();
+  SUBCASE("with a failover after a lock") { fail_over(); }
   CHECK(is_moved_again());
   CHECK(claim(a, first));
   CHECK_FALSE(is_moved_again());
