@@ -235,6 +235,7 @@ private:
   }
 
   void close_unhealthy(const std::string& name) {
+    find_owners(); // a link may have been cut just now
     const auto& node = nodes_[name];
     for (auto& one : connections_)
       if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name))
