@@ -55,6 +55,8 @@ sockaddr_in at(const char* host, std::uint16_t port) {
 /// This process is both the broker and the shop that connects to it.
 struct two_ends {
   two_ends() : port(links.reserve("broker-a")), listener(::socket(AF_INET, SOCK_STREAM, 0)) {
+    const int reuses = 1; // as a node does: an earlier case may have left this port in TIME_WAIT
+    REQUIRE(::setsockopt(listener.fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses) == 0);
     const auto address = at(link_relay::inner_address, port);
     REQUIRE(::bind(listener.fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
     REQUIRE(::listen(listener.fd, 10) == 0);
