@@ -47,8 +47,8 @@ private:
   std::chrono::milliseconds delay_;
   queue_offset known_; ///< everything before was delivered, as far as is known
   wall_time_ms began_;
-  std::optional<wall_time_ms>
-    first_stored_; ///< the store time of the first message from `known_` on
+  /// The store time of the first message from `known_` on.
+  std::optional<wall_time_ms> first_stored_;
   queue_offset next_;
   queue_offset taken_;
   log_position log_begin_;
