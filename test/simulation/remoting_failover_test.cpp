@@ -77,7 +77,7 @@ struct replicated_cluster : simulation::simulated_cluster {
 
   std::int32_t ask(const connection& at, request_code code, remoting::command_fields fields,
                    std::string_view body = {}) {
-    fields.emplace_back("bname", "a");
+    fields.emplace_back("bname", addressed);
     gateway::client_input input;
     remoting::append_request(input.frames, remoting::header_format::json, code, ++last_opaque, 0,
                              fields, body);
@@ -172,6 +172,7 @@ struct replicated_cluster : simulation::simulated_cluster {
   }
 
   std::map<std::string, gateway::session_maker> sessions;
+  std::string addressed = "a"; ///< the broker name of all requests
   std::int32_t last_opaque = 0;
 };
 
@@ -211,6 +212,50 @@ TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: a frozen master's sends g
   freeze("a", false);
   system.advance(10s);
   CHECK(stored_at("a-2") == 2);
+}
+
+TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: after its restart, a send waits for a "
+                                      "broker that registers later than another") {
+  broker_config config;
+  config.store = simulation::small_store();
+  config.broker_name = "b";
+  system.advance(400ms); // so the brokers dial at different times
+  add_broker("b", config);
+  REQUIRE_FALSE(start("b"));
+  const auto tunnels = inside("b", [&] {
+    return simulation::tunneling_broker_sessions(system.system(), broker("b"), config, clock("b"),
+                                                 network.spawn_connector(process("b")),
+                                                 address("b"));
+  });
+  system.advance(5s);
+  topic_config orders;
+  orders.topic.value = "orders";
+  REQUIRE(system.await<topic_changed>(broker("b"), update_topic{orders, true}, 1s));
+  const auto restart = [&](std::chrono::milliseconds outage) {
+    stop("names");
+    system.advance(outage);
+    REQUIRE_FALSE(start("names"));
+    sessions["names"] = simulation::proxy_sessions(system.system(), name_server("names"));
+    return connect("names");
+  };
+  int count = 0;
+  for (const auto outage : {0ms, 3'300ms})
+    for (const auto* name : {"a", "b"})
+      for (auto delay = 0ms; delay < 2s; delay += 300ms) {
+        const auto proxy = restart(outage);
+        system.advance(delay);
+        addressed = name;
+        success(proxy, send(proxy, "message-" + std::to_string(++count)), 2'500ms);
+        system.advance(5s);
+      }
+  CHECK(stored_at("a") == count / 2);
+  CHECK(stored_at("b") == count / 2);
+
+  // Once all brokers have had time to register, a client need not wait to try another one.
+  kill("b");
+  const auto proxy = restart(0ms);
+  system.advance(5s);
+  CHECK(await(proxy, send(proxy, "refused"), 50ms).code == response_code::service_not_available);
 }
 
 TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: an abandoned connection does not displace "

@@ -19,6 +19,7 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/users.hpp"
 #include "messages/name_server_readiness.hpp"
+#include "messages/name_server_start.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/request_fields.hpp"
@@ -112,6 +113,16 @@ void ask_directory(pointer self) {
       [=](const caf::error&) { self->state.is_asking_directory = false; });
 }
 
+void ask_registrations(pointer self) {
+  const auto take = [=](const auto&) {
+    self->state.table.note_registrations();
+    act(self);
+  };
+  make_request(self, caf::actor_cast<name_server_start_handle>(self->state.parts.directory),
+               caf::infinite, await_registrations{})
+    .then(take, take);
+}
+
 void fail_opening(pointer self, proxy_table::tunnel_id id, const caf::error& why, bool is_final) {
   self->state.table.open_failed(id, why, is_final, self->clock().now());
   act(self);
@@ -198,6 +209,7 @@ void act(pointer self, std::shared_ptr<void> charge) {
   if (!effects.output.frames.empty() || effects.output.settled_bytes > 0)
     self->send(session.parts.client, std::move(effects.output));
   if (effects.wants_directory) ask_directory(self);
+  if (effects.wants_registrations) ask_registrations(self);
   if (now >= session.renewal) subscribe(self);
   auto due = std::min(session.table.due(), session.renewal);
   if (session.is_stopping) {

@@ -23,7 +23,6 @@ constexpr std::chrono::seconds overdue_time{5};
 constexpr std::chrono::seconds directory_period{30};
 constexpr std::size_t polled_per_used_broker = 4;
 constexpr std::chrono::milliseconds directory_period_while_holding{100};
-constexpr std::size_t relayed_requests_max = 64;
 
 /// Clients try another broker after this code, and CafMQ's read the exact error from it.
 remoting::answer unavailable(const caf::error& why) {
@@ -36,14 +35,6 @@ remoting::answer unavailable(const caf::error& why) {
 std::vector<char> refusal_frame(const remoting::answer_slip& to, const caf::error& why) {
   std::vector<char> result;
   remoting::append_answer(result, to, unavailable(why));
-  return result;
-}
-
-remoting::command_fields copied_fields(const remoting::command& from) {
-  remoting::command_fields result;
-  result.reserve(from.fields.size());
-  for (const auto& [name, value] : from.fields)
-    result.emplace_back(name, value);
   return result;
 }
 
@@ -136,13 +127,10 @@ void proxy_table::dispatch(request_id id) {
 
 void proxy_table::take_reply(const remoting::command& reply, const remoting::answer_slip& to) {
   effects_.output.settled_bytes += to.request_bytes;
-  const auto asked = relayed_requests_.extract(reply.opaque);
-  if (asked.empty() || link_of(asked.mapped().tunnel) == nullptr) return;
-  remoting::append_answer(frames_for(asked.mapped().tunnel, false),
-                          {reply.format, asked.mapped().opaque},
-                          {static_cast<remoting::response_code>(reply.code),
-                           std::string{reply.remark}, copied_fields(reply)},
-                          reply.body);
+  const auto relayed = relayed_requests_.take_reply(reply);
+  if (!relayed || link_of(relayed->tunnel) == nullptr) return;
+  auto& frames = frames_for(relayed->tunnel, false);
+  frames.insert(frames.end(), relayed->frame.begin(), relayed->frame.end());
 }
 
 /// A request that names no broker must not go to the only known one when there are two.
@@ -230,16 +218,24 @@ void proxy_table::take_directory(const cluster_info& cluster, time_point now) {
       link.failures = 0;
       link.retry_at = link.overdue_until = {};
     }
-    // No replica is left that could take over, and the client has other brokers to turn to.
-    if (found == addresses.end() && any_has_address) {
+    if (found != addresses.end() || !any_has_address) continue;
+    if (has_registrations_) {
+      // No replica is left that could take over, and the client has other brokers to turn to.
       link.overdue_until = now + overdue_time;
       fail_held(link, {}, false);
+    } else if (!std::exchange(has_asked_registrations_, true)) {
+      effects_.wants_registrations = true;
     }
   }
   dispatch_unrouted();
   const auto periods =
     listed_ == 0 ? 0 : cluster.brokers.size() / (polled_per_used_broker * listed_);
   directory_due_ = now + directory_period * std::max(1, static_cast<int>(periods));
+}
+
+void proxy_table::note_registrations() {
+  has_registrations_ = true;
+  effects_.wants_directory = true;
 }
 
 proxy_table::broker_tunnel& proxy_table::link_to(const std::string& broker) {
@@ -328,7 +324,7 @@ void proxy_table::take_output(tunnel_id tunnel, std::span<const char> frames, ti
     else if (frame->is_answer())
       take_response(*link, *frame, now);
     else
-      pass_to_client(tunnel, *frame);
+      relayed_requests_.append_for_client(effects_.output.frames, tunnel, *frame);
     frames = frames.subspan(bytes.size());
   }
 }
@@ -379,21 +375,6 @@ void proxy_table::take_members(request_id id, const remoting::command& response,
   // A broker may be frozen.
   requests_.set_deadline(id, std::min<time_point>(requests_.deadline(id), now + rejoin_time));
   fail_part(id);
-}
-
-/// Each session counts its opaques from 1, so a request that expects a response gets a new one.
-void proxy_table::pass_to_client(tunnel_id tunnel, const remoting::command& request) {
-  auto& frames = effects_.output.frames;
-  if (request.is_oneway()) {
-    frames.insert(frames.end(), request.frame.begin(), request.frame.end());
-    return;
-  }
-  if (relayed_requests_.size() == relayed_requests_max)
-    relayed_requests_.erase(std::prev(relayed_requests_.end()));
-  relayed_requests_[--last_relayed_] = {tunnel, request.opaque};
-  remoting::append_request(frames, request.format,
-                           static_cast<remoting::request_code>(request.code), last_relayed_, 0,
-                           copied_fields(request), request.body);
 }
 
 // -- time -----------------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
 #include "actors/gateway/remoting/broker_scope.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/client_memberships.hpp"
+#include "actors/gateway/remoting/relayed_requests.hpp"
 #include "actors/gateway/remoting/request_route.hpp"
 #include "messages/name_server.hpp"
 #include "messages/remoting/command.hpp"
@@ -56,13 +57,14 @@ public:
     std::vector<batch> batches;
     client_output output;
     bool wants_directory = false;
+    bool wants_registrations = false; ///< ends with `note_registrations`
   };
 
   proxy_table() = default;
   /// For a client whose master has just changed.
   explicit proxy_table(client_memberships memberships)
       : memberships_(std::move(memberships)), accepted_memberships_(memberships_),
-        follows_failover_(true) {}
+        follows_failover_(true), has_registrations_(true) {}
 
   /// `to.is_repeated`: it may have been carried out already. Pre: it is not for a name server.
   void take_request(const remoting::command& request, request_route route,
@@ -74,6 +76,8 @@ public:
   /// A broker that a request names is used, too.
   broker_scope& scope() { return scope_; }
   void take_directory(const cluster_info& cluster, time_point now);
+  /// All running brokers have had time to register, so one that a later directory lacks is gone.
+  void note_registrations();
 
   /// False: the tunnel is not needed any more.
   bool opened(tunnel_id tunnel, time_point now);
@@ -119,11 +123,6 @@ private:
     std::multimap<std::int32_t, request_id> sent; ///< by opaque; some may have ended
   };
 
-  struct question {
-    tunnel_id tunnel = 0;
-    std::int32_t opaque = 0;
-  };
-
   broker_tunnel& link_to(const std::string& broker);
   broker_tunnel* link_of(tunnel_id tunnel);
   bool repeats_heartbeat(const remoting::command& request, time_point now);
@@ -140,7 +139,6 @@ private:
   void respond(request_id id, const remoting::answer& what, std::string_view body = {});
   void take_response(broker_tunnel& link, const remoting::command& response, time_point now);
   void take_members(request_id id, const remoting::command& response, time_point now);
-  void pass_to_client(tunnel_id tunnel, const remoting::command& request);
   void expire(time_point now);
   void serve(broker_tunnel& link, time_point now);
   void send_held(broker_tunnel& link, time_point now);
@@ -159,11 +157,12 @@ private:
   client_memberships memberships_;
   client_memberships accepted_memberships_; ///< a refusal restores them
   bool follows_failover_ = false;
+  bool has_registrations_ = false; ///< else the name server may have just started
+  bool has_asked_registrations_ = false;
   std::string heartbeat_; ///< the body of the last one
   std::optional<time_point> heartbeat_accepted_;
 
-  std::map<std::int32_t, question> relayed_requests_; ///< by the opaque that the client got
-  std::int32_t last_relayed_ = 0;
+  relayed_requests relayed_requests_;
 
   time_point links_due_ = time_point::max();
   time_point directory_due_ = time_point::max();

@@ -175,6 +175,7 @@ TEST_CASE_FIXTURE(proxied_client, "proxy_table: a frozen broker delays neither h
 }
 
 TEST_CASE_FIXTURE(proxied_client, "proxy_table: what cannot reach a broker is refused at once") {
+  table.note_registrations();
   set_masters({{"a", "a:1"}, {"b", "b:1"}});
   const auto unnamed = ask(request_code::pull_message);
   CHECK(responses.at(unnamed) == errc::invalid_parameter);
