@@ -1,11 +1,9 @@
 """Runs the console examples of the README, the tutorial and the page on scenarios, with build/cafmq or $CAFMQ.
 
-Each command must succeed and print the lines shown below it. The Java example needs RocketMQ's jars in $ROCKETMQ_LIB,
-or in the cache of test/conformance; otherwise it is reported as skipped.
+Each command must succeed and print the lines shown below it. The Java example needs a JDK and Maven.
 """
 
 import contextlib
-import os
 import re
 import shutil
 import socket
@@ -17,7 +15,6 @@ from harness import namespaces, sdks
 from harness.cluster import Cluster
 from harness.commands import PROGRAM, ROOT
 
-JARS = Path(os.environ.get("ROCKETMQ_LIB", sdks.CACHE / "conformance-5.5.1/lib")).resolve()
 TIMEOUT_SECONDS = 45
 NOTHING_CONSUMED = 3  # the exit code of consume --idle-exit
 # The pages, with patterns for output that they omit. Each key must occur in a command of its page.
@@ -34,6 +31,12 @@ PAGES = {
 }
 # The code blocks that a page tells its reader to save.
 SAVED = {"java": "Hello.java", "json": "failover.json"}
+
+
+@pytest.fixture(scope="module")
+def jars() -> Path:
+    """Its scope makes pytest download them before a test enters its private network."""
+    return sdks.remoting_jars()
 
 
 @pytest.fixture(autouse=True)
@@ -70,9 +73,6 @@ def check(command: str, expected: list[str], patterns: dict[str, str]) -> None:
 def run_examples(cluster: Cluster, examples: list[list[str]], patterns: dict[str, str]) -> None:
     jobs = []
     for command, *expected in examples:
-        if " java " in command and not (shutil.which("javac") and any(JARS.glob("rocketmq-client*.jar"))):
-            print(f"skipped (needs a JDK and ROCKETMQ_LIB): {command}")
-            continue
         if "cluster start" in command:
             cluster.callback(subprocess.run, ["bash", "-c", command.replace("cluster start", "cluster stop")], capture_output=True)
         if command.endswith("&"):
@@ -85,7 +85,7 @@ def run_examples(cluster: Cluster, examples: list[list[str]], patterns: dict[str
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_examples(page: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_examples(page: str, jars: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each page starts in a new temporary directory."""
     assert Path(PROGRAM).is_file(), f"{PROGRAM} is missing: build it, or set CAFMQ"
     examples = [text.splitlines() for block in blocks(page, "console") for text in re.split(r"^\$ ", block, flags=re.M)[1:]]
@@ -97,7 +97,7 @@ def test_examples(page: str, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setenv("JAVA_TOOL_OPTIONS", f"-Duser.home={cluster.folder}")  # the client writes its logs there
         Path("build").mkdir()
         Path("build/cafmq").symlink_to(PROGRAM)
-        Path("lib").symlink_to(JARS)
+        Path("lib").symlink_to(jars)
         shutil.copytree(ROOT / "config", "config")
         for language, name in SAVED.items():
             for text in blocks(page, language):
