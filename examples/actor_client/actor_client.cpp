@@ -10,7 +10,7 @@ cafmq::message_listener::behavior_type billing(cafmq::message_listener::pointer 
   }};
 }
 
-int main() {
+int main() try {
   caf::actor_system_config config;
   caf::actor_system system{cafmq::configure(config)};
   cafmq::actor_client client{system}; // CAFMQ_CONFIG names the file with servers, user and TLS
@@ -27,4 +27,7 @@ int main() {
   if (ok) self->wait_for(*consumer);
   client.close(); // drains, commits and stops everything
   return ok ? 0 : 1;
+} catch (const std::exception& error) { // wrong settings
+  std::cerr << error.what() << '\n';
+  return 1;
 }
