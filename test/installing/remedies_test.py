@@ -12,9 +12,9 @@ import time
 
 import pytest
 import remedies_elsewhere_test
-from harness import disks, namespaces
+from harness import disks, namespaces, sdks
 from harness.cluster import SECRET
-from harness.commands import ROOT, call
+from harness.commands import ROOT, call, run
 from harness.traffic import Client
 from harness.waiting import wait_for
 from light_machines import ADDRESSES, THREE
@@ -144,6 +144,28 @@ def test_a_wrong_client_address(site):
     site.run(advised.replace("HOST:PORT", f"{master}:10911"))
     site.recovers()
     site.run("produce orders --count 1 --config remote.json")
+
+
+@cures("`No route info of this topic`", "`send request to <ADDRESS> failed`")
+def test_a_java_client_with_wrong_tls_settings(site):
+    site.add_user("java", "Topic:orders Pub")
+    site.run("cluster init foreign --hosts mq1,mq2,mq3")
+    classes = sdks.compile_java(site.folder / "one-send", sdks.remoting_jars(), ROOT / "test/installing/OneSend.java")
+
+    def trusting(folder):
+        return ["-Dtls.enable=true", "-Dtls.test.mode.enable=false", "-Dtls.client.authServer=true",
+                f"-Dtls.client.trustCertPath={site.folder / folder}/operator/security/authority.pem"]
+
+    def send(host, options, code):
+        return run(*sdks.JAVA, *classes, *options, "OneSend", f"{host}:8080", "java", SECRET, code=code)
+
+    # Each mistake gets its own name server, which logs only one of a host's frequent refusals.
+    for host, options, text in ("mq1", [], "No route info of this topic"), ("mq2", trusting("foreign"), "send request to <.*> failed"):
+        log = site.folder / f"{host}-name-server.log"
+        before = len(log.read_text())
+        assert re.search(text, send(host, options, 1).stderr)
+        assert "client-connection-refused" in log.read_text()[before:]
+        assert "SEND_OK" in send(host, trusting("cluster"), 0).stdout
 
 
 @cures("disk_filling", "disk_full", "sends_refused", "The disk is full or failing")
