@@ -95,7 +95,10 @@ private:
     } else if (field.kind == field_kind::addresses) {
       for (const auto& address : std::get<std::vector<std::string>>(value))
         if (!is_address(address))
-          faults_.add(field.path(), "\"" + address + "\" is not host:port with a port of 1..65535");
+          faults_.add(field.path(), "\"" + address + "\" is not host:port with a port of 1..65535"
+                                      + (address.find_first_of(", ") == std::string::npos
+                                           ? ""
+                                           : "; put a semicolon between addresses"));
     }
   }
 

@@ -41,7 +41,9 @@ const char* describe(errc code) {
     case errc::message_illegal: return "the message violates a size or format limit";
     case errc::service_not_available:
       return "the broker is not accepting messages: it is stopping, or its disk is full or failing";
-    case errc::no_permission: return "the topic, group or broker does not permit this";
+    case errc::no_permission:
+      return "the credentials were refused, or the user, topic, group or broker lacks the "
+             "permission";
     case errc::topic_not_exist: return "the topic does not exist and is not created automatically";
     case errc::topic_exist_already: return "the topic already exists";
     case errc::invalid_parameter: return "a value is malformed or out of range";

@@ -11,6 +11,11 @@
 
 namespace cafmq {
 
+caf::error with_port_settings(const caf::error& why, const std::string& section) {
+  return make_error(code_of(why), sentence(why) + "; check " + section + ".listenPort and "
+                                    + section + ".bindAddress");
+}
+
 caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_actor_ptr who,
                                        std::set<std::string> interface,
                                        const std::string& bind_address, std::uint16_t port,

@@ -13,6 +13,9 @@
 
 namespace cafmq {
 
+/// Adds the settings to change to the error of a port. `section` is that of the port's role.
+caf::error with_port_settings(const caf::error& why, const std::string& section);
+
 /// As `publish`, for an actor that understands `interface`.
 caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_actor_ptr who,
                                        std::set<std::string> interface,

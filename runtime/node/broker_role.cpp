@@ -264,7 +264,7 @@ caf::expected<std::unique_ptr<broker_role>> broker_role::start(caf::actor_system
                                                                const port_terms& terms) {
   const auto& config = configured.broker;
   auto reserved = port_reservation::make(config.bind_address, config.listen_port);
-  if (!reserved) return reserved.error();
+  if (!reserved) return with_port_settings(reserved.error(), "broker");
   auto role = std::unique_ptr<broker_role>{new broker_role{std::make_unique<parts>(system)}};
   auto& inside = *role->parts_;
   inside.port = reserved->port();
@@ -365,7 +365,7 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
   const auto opened =
     publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link},
             capabilities_of(request_receiver::broker));
-  if (!opened) return opened.error();
+  if (!opened) return with_port_settings(opened.error(), "broker");
   constexpr int distance = 2;
   if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)
     if (const auto taken = open_more(inside.clients, config.bind_address, config.vip_listen_port))

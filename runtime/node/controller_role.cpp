@@ -62,7 +62,7 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
   }
   constexpr std::chrono::seconds limit{5};
   role->stop(std::chrono::steady_clock::now() + limit);
-  return opened.error();
+  return with_port_settings(opened.error(), "controller");
 }
 
 bool controller_role::stop(std::chrono::steady_clock::time_point deadline) {

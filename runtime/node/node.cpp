@@ -227,9 +227,11 @@ private:
       grpc_sessions_of(*system_, name_server_),
       {follower_sessions, proxy_sessions(), forwarding_, site_greeting::purpose::client,
        port_.other_site});
-    name_server_port_ = value_or_fail(publish(
-      *system_, name_server_, config_.name_server->bind_address, config_.name_server->listen_port,
-      {route_clients_.take, port_.link}, capabilities_of(request_receiver::name_server)));
+    const auto opened = publish(*system_, name_server_, config_.name_server->bind_address,
+                                config_.name_server->listen_port, {route_clients_.take, port_.link},
+                                capabilities_of(request_receiver::name_server));
+    if (!opened) throw node_failed(sentence(with_port_settings(opened.error(), "namesrv")));
+    name_server_port_ = *opened;
     report_->watch(caf::actor_cast<caf::strong_actor_ptr>(name_server_), "name server");
     log::info("name-server-ready", "name server serves at ",
               log::as{"address", name_server_address()});

@@ -97,6 +97,28 @@ TEST_CASE_FIXTURE(folder,
   CHECK(run("stop", 0) == results{{"ns", "stopped"}, {"broker-a", "stopped"}});
 }
 
+TEST_CASE_FIXTURE(folder, "cluster start: it does not say how to use nodes that have failed") {
+  const auto start = [&] {
+    const auto done =
+      cafmq::test::run({cafmq::test::program, "cluster", "start", path(), "--data", data()}, 60s);
+    return json(done.lines).dump();
+  };
+  std::filesystem::remove_all(path());
+  std::filesystem::create_directory(path());
+  std::ofstream{directory / "taken"} << "a file";
+  write("only", {{"broker", {{"listenPort", free_port()}, {"namesrvAddr", name_server}}},
+                 {"store", {{"storePathRootDir", directory / "taken"}}}});
+  const auto failed = start();
+  REQUIRE(failed.find("failed") != std::string::npos);
+  CHECK(failed.find("Logs:") != std::string::npos);
+  CHECK(failed.find("To use it") == std::string::npos);
+  CHECK(failed.find("To stop it") == std::string::npos);
+  write("only", {{"namesrv", {{"listenPort", free_port()}}}});
+  const auto started = start();
+  CHECK(started.find("To use it") != std::string::npos);
+  CHECK(started.find("To stop it") != std::string::npos);
+}
+
 TEST_CASE("cluster start: a scenario file is enough for a cluster with its topics") {
   const cafmq::test::temporary_directory directory;
   const std::string file = directory / "shop.json";

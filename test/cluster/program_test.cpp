@@ -109,6 +109,7 @@ TEST_CASE("program: errors name what was typed") {
   const auto address = run_program({"topic", "list", "-n", "nowhere"});
   CHECK(address.exit_code == 2);
   CHECK(address.err == "cafmq: -n: \"nowhere\" is not host:port with a port of 1..65535\n");
+  CHECK(holds(run_program({"topic", "list", "-n", "a:1,b:2"}).err, "put a semicolon between"));
   const auto command = run_program({"topic", "lst"});
   CHECK(command.exit_code == 2);
   CHECK(command.err

@@ -188,6 +188,9 @@ TEST_CASE("D9: without its slave a synchronous master says so, and stores the me
   const auto sent = nodes.ask({"produce", "orders", "--count", "1"});
   REQUIRE(sent.size() == 1);
   CHECK(sent[0]["status"] == "SLAVE_NOT_AVAILABLE");
+  CHECK(nodes.command({"produce", "orders", "--count", "1"})
+          .lines.at(0)
+          .starts_with("stored 1, failed 0, not confirmed by a slave 1,"));
   CHECK(nodes.ask({"consume", "orders", "--group", "g", "--from", "first", "--count", "1"}).size()
         == 1);
 }

@@ -91,6 +91,8 @@ void add_config_commands(CLI::App& app, action& chosen) {
 
   auto* check =
     config->add_subcommand("check", "List all errors in a configuration file, with line numbers");
+  check->footer("It does not open the certificates and folders that the file names. On the node's "
+                "machine, cafmq doctor --node FILE checks those.");
   check->add_option("FILE", options->file, "The file; - is standard input")->required();
   add_set(*check, *options);
   check->add_flag("--json", options->json, "JSON for scripts: one object per error");

@@ -119,7 +119,7 @@ std::unique_ptr<web::console_server> open_console(const settings& values) {
   try {
     return std::make_unique<web::console_server>(values);
   } catch (const std::runtime_error& problem) {
-    warn(std::string{problem.what()} + ". The node starts without it.");
+    warn(std::string{problem.what()} + ". The node tries to start without it.");
     log::error("console-not-started", problem.what());
     return nullptr;
   }

@@ -60,7 +60,10 @@ public:
       span.first = std::min(span.first, result.queue_offset());
       span.last = std::max(span.last, result.queue_offset());
       ++span.count;
-      if (result.status() != send_status::send_ok) ++unsafe_;
+      if (result.status() == send_status::flush_disk_timeout)
+        ++unflushed_;
+      else if (result.status() != send_status::send_ok)
+        ++unreplicated_;
     }
     if (!as_json_) return;
     const auto& queue = result.queue();
@@ -128,7 +131,8 @@ public:
              + (transactions_[0] > 0 ? "cafmq transaction list shows those that are open\n" : "");
     std::string text = "stored " + grouped(stored_) + ", failed " + grouped(failed_);
     if (unknown_ > 0) text += ", possibly stored " + grouped(unknown_);
-    if (unsafe_ > 0) text += ", not confirmed by disk in time " + grouped(unsafe_);
+    if (unflushed_ > 0) text += ", not confirmed by disk in time " + grouped(unflushed_);
+    if (unreplicated_ > 0) text += ", not confirmed by a slave " + grouped(unreplicated_);
     text += ", " + grouped(static_cast<std::int64_t>(static_cast<double>(stored_) / seconds))
             + " per second\n";
     text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
@@ -148,7 +152,7 @@ private:
   const bool as_json_;
   mutable std::mutex mutex_;
   std::int64_t stored_ = 0;
-  std::int64_t unsafe_ = 0;
+  std::int64_t unflushed_ = 0, unreplicated_ = 0;
   std::int64_t failed_ = 0;                    ///< not stored
   std::int64_t unknown_ = 0;                   ///< nobody has answered
   std::array<std::int64_t, 3> transactions_{}; ///< open, committed, rolled back

@@ -319,6 +319,9 @@ exit_code init_cluster(const init_options& options) {
   auto sites = apply_options(file, before, options.request);
   auto& [layout, second] = sites;
   notes += find_addresses(layout) + find_addresses(second);
+  if (layout.balancer.empty())
+    notes += "note: without --balancer, the sends of Apache's remoting clients can fail for 30 s "
+             "when the proxy that they use stops.\n";
   if (!second.machines.empty() && layout.balancer.empty())
     notes += "note: without --balancer, give Apache's clients only the name servers of the active "
              "site. A Java client that lists a stopped name server can fail its first send.\n";

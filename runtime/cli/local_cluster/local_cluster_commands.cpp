@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -83,6 +84,17 @@ bool add_topics(const local_options& options, const scenario::story& of,
   return is_well;
 }
 
+void print_usage(const local_cluster& cluster, const std::string& folder,
+                 const scenario::story& story) {
+  const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
+  if (!cluster.client().tls_cert_path.empty() && std::filesystem::exists(as_operator))
+    print("To use it:   export CAFMQ_CONFIG='" + as_operator.lexically_normal().string() + "'\n");
+  else if (!cluster.name_servers().empty())
+    print("To use it:   export NAMESRV_ADDR='" + cluster.name_servers() + "'\n");
+  if (story.has_users || story.proxies)
+    print("Applications: the address and user in " + folder + "/security/admin.json\n");
+}
+
 exit_code start_cluster(const local_options& options) {
   auto cluster = options.cluster();
   scenario::story story;
@@ -95,21 +107,17 @@ exit_code start_cluster(const local_options& options) {
     folder = cluster.data() + "/nodes";
     topic_creator = write_configurations(story, folder);
   }
-  bool is_well = print_nodes(options, cluster.start(folder));
-  if (is_well) await_failover_ready(cluster, cluster.nodes_of(folder));
-  if (is_well) is_well = add_topics(options, story, topic_creator);
+  const auto nodes = cluster.start(folder);
+  const bool have_started = print_nodes(options, nodes);
+  if (have_started) await_failover_ready(cluster, cluster.nodes_of(folder));
+  const bool is_well = have_started && add_topics(options, story, topic_creator);
   if (!options.json) {
-    const auto as_operator = std::filesystem::absolute(folder) / "security/operator.json";
-    if (!cluster.client().tls_cert_path.empty() && std::filesystem::exists(as_operator))
-      print("\nTo use it:   export CAFMQ_CONFIG='" + as_operator.lexically_normal().string()
-            + "'\n");
-    else if (!cluster.name_servers().empty())
-      print("\nTo use it:   export NAMESRV_ADDR='" + cluster.name_servers() + "'\n");
-    if (story.has_users || story.proxies)
-      print("Applications: the address and user in " + folder + "/security/admin.json\n");
-    print("To stop it:  cafmq cluster stop " + options.place
-          + (options.data.empty() ? "" : " --data " + options.data)
-          + "\nLogs:        " + cluster.data() + "\n");
+    print("\n");
+    if (have_started) print_usage(cluster, folder, story);
+    if (std::ranges::any_of(nodes, [](const auto& one) { return one.pid != 0; }))
+      print("To stop it:  cafmq cluster stop " + options.place
+            + (options.data.empty() ? "" : " --data " + options.data) + "\n");
+    print("Logs:        " + cluster.data() + "\n");
   }
   return is_well ? exit_code::ok : exit_code::failed;
 }

@@ -111,9 +111,11 @@ TEST_CASE("node: a port in use is told, and nothing is left running") {
   auto config = embedded_node_config();
   config.name_server->listen_port = running.name_server_port();
   CHECK(refusal(config).find(std::to_string(running.name_server_port())) != std::string::npos);
+  CHECK(refusal(config).find("check namesrv.listenPort") != std::string::npos);
   config = embedded_node_config();
   config.broker->listen_port = running.broker_port();
   CHECK(refusal(config).find(std::to_string(running.broker_port())) != std::string::npos);
+  CHECK(refusal(config).find("check broker.listenPort") != std::string::npos);
 }
 
 } // namespace node_test
