@@ -93,6 +93,16 @@ const layout_barrier* barrier_before(const layout_record& record, std::int64_t v
   return found == record.barriers.end() ? nullptr : &*found;
 }
 
+std::map<std::int64_t, queue_offset> barriers_in(const layout_record& record, queue_id queue) {
+  std::map<std::int64_t, queue_offset> result;
+  queue_offset at{0};
+  for (const auto& one : record.barriers) {
+    at = std::max(at, one.offset_in(queue));
+    result.emplace_hint(result.end(), one.version, at);
+  }
+  return result;
+}
+
 barrier_load barrier_load_of(const layout_record& record) {
   constexpr std::size_t offsets_max = 65'536, barriers_max = 64, reserve_factor = 8;
   std::size_t size = 0;

@@ -2,6 +2,7 @@
 
 #include <caf/error.hpp>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +39,11 @@ void agree_on_layout(layout_record& record, std::set<std::string> holders);
 
 /// The barrier behind the broker's messages of all earlier versions. Null: there are none.
 const layout_barrier* barrier_before(const layout_record& record, std::int64_t version);
+
+/// Where each barrier lies in a queue, by version. A barrier has no offset for a queue that was
+/// removed at its time, and lies at the former barrier there. At offset 0 it would wait for other
+/// queues, which wait at the former barrier for this one.
+std::map<std::int64_t, queue_offset> barriers_in(const layout_record& record, queue_id queue);
 
 /// Each change leaves a barrier, which is needed while any broker has earlier messages.
 enum class barrier_load : std::uint8_t {

@@ -4,6 +4,7 @@
 
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/names.hpp"
@@ -55,8 +56,8 @@ void add_layout(read_policy& policy, const read_facts& facts, const pull_message
   // A slave can have a message before it has applied the barrier that precedes it.
   policy.replicas = read_policy::replica_choice{};
   policy.is_held |= facts.is_following;
-  for (const auto& one : facts.layout->barriers)
-    policy.barriers.push_back({one.offset_in(pull.queue), one.version});
+  for (const auto& [version, at] : barriers_in(*facts.layout, pull.queue))
+    policy.barriers.push_back({at, version});
 }
 
 read_policy basic_policy(const read_facts& facts, bool is_consumed) {

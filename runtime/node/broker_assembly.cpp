@@ -237,6 +237,7 @@ void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_par
   to.has_messages = [view] { return view->has_messages(); };
   to.tier_grant = [view] { return delete_grant_text(view->tier().catalog()->lineages); };
   to.stored_end = [view](const local_queue& queue) { return view->max(queue); };
+  to.stored_queue_count = [view](const topic_name& topic) { return view->queue_count(topic); };
   to.hides_messages = [view] {
     return std::ranges::any_of(view->queues(), [&](const local_queue& queue) {
       return queue.topic.value != metadata_topic && view->shown_max(queue) < view->max(queue);

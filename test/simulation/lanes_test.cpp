@@ -1,105 +1,10 @@
 // Lanes and rate limits at a broker. The explorer's family `lanes` adds faults and real clients.
 #include <doctest/doctest.h>
-#include <set>
 
-#include "messages/codec/group_json.hpp"
-#include "messages/codec/lane_json.hpp"
-#include "messages/codec/properties.hpp"
-#include "messages/names.hpp"
-#include "messages/server_messages.hpp"
-#include "messages/topic_retention.hpp"
-#include "support/producing_stage.hpp"
+#include "messages/admin/topic_stats.hpp"
+#include "simulation/lane_stage.hpp"
 
 namespace cafmq::test::lanes_test {
-
-using namespace std::chrono_literals;
-using attributes = std::map<std::string, std::string>;
-using keys = std::multiset<std::string>;
-
-struct lane_stage : producing_stage {
-  template <class Reply, class Request>
-  Reply must(const Request& request) {
-    const auto reply = ask<Reply>(request);
-    REQUIRE_MESSAGE(reply, sentence(reply ? caf::error{} : reply.error()));
-    return *reply;
-  }
-  std::string refusal(const std::string& group, const attributes& wanted) {
-    const auto reply = ask<group_updated>(configure_group{.group = {group}, .attributes = wanted});
-    return reply ? "" : sentence(reply.error());
-  }
-  void set_lane(attributes wanted) {
-    wanted[lane_parent_attribute] = "billing";
-    REQUIRE(refusal("canary", wanted) == "");
-  }
-  void close() { set_lane({{lane_closed_attribute, "true"}}); }
-  lane_status lane() { return must<lane_report>(describe_lanes{}).groups.back(); }
-
-  lane_history history() {
-    const auto config = must<group_config>(get_group_config{{"billing"}});
-    return decode_lane_history(decode_group_settings(config.json).lane_history);
-  }
-
-  void send(int count) {
-    for (int key = 0; key < count; ++key) {
-      message content{{"orders"}, {}};
-      content.set(property::sharding_key, std::to_string(key));
-      content.set("region", key % 2 == 0 ? "eu" : "us");
-      send_async(1, content);
-    }
-    system.advance(1s);
-  }
-  static std::string key_of(const record_view& record) {
-    return std::string{find_property(record.properties, property::sharding_key)};
-  }
-
-  pop_order order = pop_order::none;
-  message_filter filter;
-  /// Pops for three seconds, and acknowledges all but the key `kept`.
-  keys pop(const std::string& group, const std::string& kept = {},
-           const std::string& topic = "orders") {
-    keys result;
-    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
-      const auto found =
-        must<popped_messages>(pop_messages{.group = {group},
-                                           .client = {"test"},
-                                           .topic = {topic},
-                                           .count_max = 1'000,
-                                           .invisible = 1h,
-                                           .filter = topic == "orders" ? filter : message_filter{},
-                                           .order = order});
-      settle_popped done{{group}, {}};
-      auto delivery = found.deliveries.begin();
-      for_each_record(found.records.span(), [&](const record_view& record) {
-        const pop_receipt receipt{found.queue, found.history, found.since, record.offset,
-                                  *delivery++};
-        if (*result.insert(key_of(record)) != kept) done.receipts.push_back(receipt);
-      });
-      must<popped_settled>(done);
-    }
-    return result;
-  }
-  keys pop_handed_over() { return pop("billing", {}, "%RETRY%billing"); }
-
-  /// To the end of the queue, as Java's pull consumers do.
-  keys pull(const std::string& group, queue_offset& from, const std::string& client = "test") {
-    keys result;
-    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
-      const auto found = system.ask_from<pulled_messages>(
-        puller, broker("a"),
-        pull_messages{{group}, {client}, {"orders"}, {0}, from, 1'000, 1'000'000, {}, {}});
-      REQUIRE(found);
-      for_each_record(found->records.span(),
-                      [&](const record_view& record) { result.insert(key_of(record)); });
-      from = found->next;
-    }
-    return result;
-  }
-  void commit(queue_offset offset) {
-    must<offsets_committed>(commit_offsets{{"billing"}, {"test"}, {{{{"orders"}, {0}}, offset}}});
-    system.advance(3s);
-  }
-  decltype(system.spawn_probe()) puller = system.spawn_probe();
-};
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a rule applies from its position on, also after a restart") {
   send(2);
@@ -116,6 +21,29 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a rule applies from its position on, also 
   CHECK(pop("billing") == keys{"0", "1", "1", "3"});
   CHECK(pop("shipping").size() == 6);
   CHECK(lane().delivered.total == 2);
+}
+
+TEST_CASE_FIXTURE(lane_stage,
+                  "lanes: the old messages of a queue that returns are not the lane's") {
+  const auto set_queues = [&](std::int32_t count) {
+    topic_config orders;
+    orders.topic = {"orders"};
+    orders.read_queues = orders.write_queues = count;
+    must<topic_changed>(update_topic{orders});
+    system.advance(2s);
+  };
+  set_queues(4);
+  send(40);
+  SUBCASE("the parent has consumed them") { REQUIRE(pop("billing").size() == 40); }
+  SUBCASE("the topic is new to the parent") {}
+  REQUIRE(must<topic_stats>(get_topic_stats{{"orders"}}).queues.back().bounds.max.value > 0);
+  set_queues(1);
+  set_lane({{lane_percent_attribute, "100"}});
+  CHECK(pop("canary").empty());
+  set_queues(4);
+  CHECK(pop("canary").empty());
+  send(40);
+  CHECK(pop("canary").size() == 40);
 }
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: the lag of each side counts only its own messages") {

@@ -59,6 +59,8 @@ struct broker_parts {
   std::function<wall_time_ms(const local_queue&)> last_stored;
   /// Where a queue ends with the messages that wait for replicas. Null: none does.
   std::function<queue_offset(const local_queue&)> stored_end;
+  /// The highest id of a topic's queues that have had messages, plus one. Null: 0.
+  std::function<std::int32_t(const topic_name&)> stored_queue_count{};
   /// The tieredStoreDeleteGrant for this store and its predecessors. Null or empty: it has no tier.
   std::function<std::string()> tier_grant{};
 

@@ -32,6 +32,10 @@ public:
     const auto& of_store = self_->state.parts.stored_end;
     return of_store ? of_store(queue) : queue_offset{};
   }
+  std::int32_t stored_queue_count(const topic_name& topic) const override {
+    const auto& of_store = self_->state.parts.stored_queue_count;
+    return of_store ? of_store(topic) : 0;
+  }
   void with_group(const group_name& group, on_group then) const override {
     front_door::with_group(self_, group, std::move(then));
   }

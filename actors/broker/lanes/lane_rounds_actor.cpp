@@ -76,6 +76,12 @@ std::vector<topic_config> topics_of_family(pointer self, const lane_round& round
   return result;
 }
 
+/// A period without an offset for a removed queue would get its old messages when it returns.
+std::int64_t queues_of_period(pointer self, const topic_config& topic) {
+  return std::max(
+    {topic.read_queues, topic.write_queues, self->broker.stored_queue_count(topic.topic)});
+}
+
 void begin_wanted_period(pointer self, lane_round& round, const topic_config& topic) {
   const bool is_ordered = round.family->is_ordered;
   const auto& stored = round.family->periods_of(topic);
@@ -86,9 +92,8 @@ void begin_wanted_period(pointer self, lane_round& round, const topic_config& to
                       period_for(round.history, topic.topic, is_ordered)))
       return;
   }
-  const auto count =
-    std::max<std::int64_t>({topic.read_queues, topic.write_queues,
-                            stored.empty() ? 0 : std::ssize(stored.back().offsets)});
+  const auto count = std::max<std::int64_t>(queues_of_period(self, topic),
+                                            stored.empty() ? 0 : std::ssize(stored.back().offsets));
   std::vector<std::int64_t> ends;
   for (queue_id id; id.value < count; ++id.value)
     ends.push_back(self->broker.stored_end({topic.topic, id}).value);
@@ -123,7 +128,7 @@ queue_offset where_lanes_began(const lane_round& round, const local_queue& queue
 /// The family has read nothing of it under its rules, so each applies since its time.
 void add_topic(pointer self, const round_pointer& round, const topic_config& topic) {
   const auto times = rule_times(round->history);
-  const auto queues = static_cast<std::size_t>(topic.read_queues);
+  const auto queues = static_cast<std::size_t>(queues_of_period(self, topic));
   const auto starts = std::make_shared<std::vector<std::vector<std::int64_t>>>(
     times.size(), std::vector<std::int64_t>(queues));
   const countdown open{times.size() * queues, [=](const caf::error& why) {
@@ -134,13 +139,15 @@ void add_topic(pointer self, const round_pointer& round, const topic_config& top
                        }};
   for (std::size_t i = 0; i < times.size(); ++i)
     for (local_queue queue{topic.topic, {0}}; auto& start : (*starts)[i]) {
-      self->broker.request(self->broker.handle(), search_offset{queue.topic, queue.id, times[i]})
-        .then(
-          [=, &start](const found_offset& found) {
-            start = std::max(found.offset, where_lanes_began(*round, queue)).value;
-            open.finish();
-          },
-          open);
+      const auto take = [=, &start](const found_offset& found) {
+        start = std::max(found.offset, where_lanes_began(*round, queue)).value;
+        open.finish();
+      };
+      if (queue.id.value < topic.read_queues)
+        self->broker.request(self->broker.handle(), search_offset{queue.topic, queue.id, times[i]})
+          .then(take, open);
+      else
+        take({self->broker.stored_end(queue)});
       ++queue.id.value;
     }
 }

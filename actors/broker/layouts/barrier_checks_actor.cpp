@@ -138,7 +138,8 @@ void check_layout_barrier(pointer self, const check_barrier& request, const on_u
     if (barrier == nullptr || barrier->holders.empty()) return then({true});
     const bool was_passed = std::ranges::any_of(group.queues, [&](const group_queue& one) {
       return one.queue.topic == topic->name
-             && one.committed > std::max(barrier->offset_in(one.queue.id), one.min);
+             && one.committed > std::max(
+                  barriers_in(topic->record, one.queue.id).at(barrier->version), one.min);
     });
     ask_holders(self, topic, *barrier, request.group, was_passed, then);
   };

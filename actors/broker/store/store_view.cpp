@@ -250,6 +250,13 @@ std::vector<local_queue> store_view::queues() const {
   return result;
 }
 
+std::int32_t store_view::queue_count(const topic_name& topic) const {
+  std::int32_t result = 0;
+  for (const auto& queue : contents_->queues.of_topic(topic.value))
+    if (queue->units.max().value > 0) result = std::max(result, queue->name.id.value + 1);
+  return result;
+}
+
 log_extent store_view::extent() const { return extent_of(*contents_); }
 
 log_position store_view::confirmed_end() const {

@@ -83,6 +83,8 @@ public:
                                       tier_access* tier = nullptr) const;
   tier_state& tier() const;
   std::vector<local_queue> queues() const;
+  /// The highest id of the topic's queues that have had messages, plus one.
+  std::int32_t queue_count(const topic_name& topic) const;
   /// Calls `visit` with the offsets and tags codes of a queue's units from `from` on. Returns the
   /// offset to continue from: the end, unless the disk does not answer.
   queue_offset codes(const local_queue& queue, queue_offset from,

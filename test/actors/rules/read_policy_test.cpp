@@ -50,6 +50,13 @@ TEST_CASE_FIXTURE(stage, "read_policy: barriers hold for pops, and for groups th
   CHECK(policy(pull).is_plain());
 }
 
+TEST_CASE_FIXTURE(stage, "read_policy: barriers keep their order in a queue that was removed") {
+  layout.barriers = {{3, {20, 7}}, {4, {30}}, {5, {40, 7}}, {6, {50, 9}}};
+  pull.purpose = pull_purpose::pop;
+  pull.queue = {1};
+  CHECK(policy(pull).barriers == std::vector<read_barrier>{{{7}, 3}, {{7}, 4}, {{7}, 5}, {{9}, 6}});
+}
+
 TEST_CASE_FIXTURE(stage, "read_policy: a family reads only while the owners are known") {
   add_lane("100");
   const auto selects = policy(pull).selects;
