@@ -94,7 +94,7 @@ def test_a_send_timeout_in_seconds(site):
     site.add_user("busy", "Topic:orders Pub")
     (site.folder / "busy.json").write_text(
         '{"client": {"namesrvAddr": "mq1:9876", "useTLS": true, "accessKey": "busy", "secretKey": "secret"}}')
-    burst = "produce orders --count 5000 --size 1000 --mode async --config busy.json"
+    burst = "produce orders --count 25000 --size 200 --mode async --config busy.json"  # a shorter one may cause no overload
     log = site.folder / f"{set_timeout(1)}-broker-a.log"
     site.run(burst, code=(0, 1))  # this client repeats refused sends
     assert "sends-overloaded" in log.read_text()
