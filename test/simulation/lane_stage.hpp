@@ -13,7 +13,6 @@
 
 namespace cafmq::test::lanes_test {
 
-using namespace std::chrono_literals;
 using attributes = std::map<std::string, std::string>;
 using keys = std::multiset<std::string>;
 
@@ -47,7 +46,7 @@ struct lane_stage : producing_stage {
       content.set("region", key % 2 == 0 ? "eu" : "us");
       send_async(1, content);
     }
-    system.advance(1s);
+    system.advance(std::chrono::seconds{1});
   }
   static std::string key_of(const record_view& record) {
     return std::string{find_property(record.properties, property::sharding_key)};
@@ -59,13 +58,13 @@ struct lane_stage : producing_stage {
   keys pop(const std::string& group, const std::string& kept = {},
            const std::string& topic = "orders") {
     keys result;
-    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
+    for (int look = 0; look < 12; ++look, system.advance(std::chrono::milliseconds{250})) {
       const auto found =
         must<popped_messages>(pop_messages{.group = {group},
                                            .client = {"test"},
                                            .topic = {topic},
                                            .count_max = 1'000,
-                                           .invisible = 1h,
+                                           .invisible = std::chrono::hours{1},
                                            .filter = topic == "orders" ? filter : message_filter{},
                                            .order = order});
       settle_popped done{{group}, {}};
@@ -84,7 +83,7 @@ struct lane_stage : producing_stage {
   /// To the end of the queue, as Java's pull consumers do.
   keys pull(const std::string& group, queue_offset& from, const std::string& client = "test") {
     keys result;
-    for (int look = 0; look < 12; ++look, system.advance(250ms)) {
+    for (int look = 0; look < 12; ++look, system.advance(std::chrono::milliseconds{250})) {
       const auto found = system.ask_from<pulled_messages>(
         puller, broker("a"),
         pull_messages{{group}, {client}, {"orders"}, {0}, from, 1'000, 1'000'000, {}, {}});
@@ -97,7 +96,7 @@ struct lane_stage : producing_stage {
   }
   void commit(queue_offset offset) {
     must<offsets_committed>(commit_offsets{{"billing"}, {"test"}, {{{{"orders"}, {0}}, offset}}});
-    system.advance(3s);
+    system.advance(std::chrono::seconds{3});
   }
   decltype(system.spawn_probe()) puller = system.spawn_probe();
 };

@@ -6,6 +6,8 @@
 
 namespace cafmq::test::lanes_test {
 
+using namespace std::chrono_literals;
+
 TEST_CASE_FIXTURE(lane_stage, "lanes: a rule applies from its position on, also after a restart") {
   send(2);
   SUBCASE("in a topic that the parent knows") {
