@@ -324,6 +324,36 @@ TEST_CASE_FIXTURE(transaction_stage, "transactions: they wait for producers that
   CHECK(questions(shop) == keys{"a"});
 }
 
+TEST_CASE_FIXTURE(transaction_stage,
+                  "transactions: one older than the retention is parked only without a producer") {
+  send_half("orders", 0, "a");
+  pass(1s);
+  SUBCASE("after an outage") {
+    kill_broker("broker-a");
+    system.pass_under_way(80h);
+    start_broker();
+  }
+  SUBCASE("after a suspension") { system.pass_under_way(80h); }
+  SUBCASE("after a clock jump") { move_clock("broker-a", 80h); }
+  pass(90s);
+  REQUIRE(stored(parked_topic) == 0);
+  REQUIRE(join(shop));
+  pass(8s);
+  CHECK(questions(shop) == keys{"a"});
+  CHECK(open() == 1);
+}
+
+TEST_CASE_FIXTURE(transaction_stage, "transactions: without a producer, the retention parks one") {
+  send_half("orders", 0, "a");
+  pass(1s);
+  system.pass_under_way(71h);
+  pass(50min);
+  CHECK(stored(parked_topic) == 0);
+  pass(11min);
+  CHECK(stored(parked_topic) == 1);
+  CHECK(open() == 0);
+}
+
 TEST_CASE_FIXTURE(transaction_stage, "transactions: producers are asked in turn") {
   auto other = system.spawn_probe();
   REQUIRE(join(shop));
