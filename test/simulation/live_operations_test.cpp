@@ -382,7 +382,7 @@ TEST_CASE_FIXTURE(live_stage, "parked transactions: no later change prevents the
   half.queue = {3};
   must<send_receipt>(half);
   move_clock("a", 2h);
-  system.advance(70s);
+  system.advance(2min + 70s); // the broker waits two minutes for a producer
   REQUIRE(bodies("a", std::string{parked_topic}) == texts{"parked"});
   topic.perm = permission::read;
   topic.attributes["message.type"] = "FIFO";

@@ -325,7 +325,7 @@ TEST_CASE_FIXTURE(transaction_stage, "transactions: they wait for producers that
 }
 
 TEST_CASE_FIXTURE(transaction_stage,
-                  "transactions: one older than the retention is parked only without a producer") {
+                  "transactions: one older than the retention is checked before it is parked") {
   send_half("orders", 0, "a");
   pass(1s);
   SUBCASE("after an outage") {
@@ -341,6 +341,8 @@ TEST_CASE_FIXTURE(transaction_stage,
   pass(8s);
   CHECK(questions(shop) == keys{"a"});
   CHECK(open() == 1);
+  pass(1min);
+  CHECK(stored(parked_topic) == 1);
 }
 
 TEST_CASE_FIXTURE(transaction_stage, "transactions: without a producer, the retention parks one") {
@@ -349,7 +351,7 @@ TEST_CASE_FIXTURE(transaction_stage, "transactions: without a producer, the rete
   system.pass_under_way(71h);
   pass(50min);
   CHECK(stored(parked_topic) == 0);
-  pass(11min);
+  pass(13min);
   CHECK(stored(parked_topic) == 1);
   CHECK(open() == 0);
 }

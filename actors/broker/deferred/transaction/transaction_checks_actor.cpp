@@ -52,45 +52,6 @@ void learn_open(pointer self, bool all, const std::function<void()>& then) {
               }});
 }
 
-// -- those that nobody knows about ----------------------------------------------------------------
-
-void park(pointer self, const open_transaction& open) {
-  const auto at = self->state.table.find(open.half).at;
-  const auto parked = std::make_shared<bool>(false);
-  read(self,
-       {half_topic,
-        {at},
-        [=](const record_view& half) {
-          *parked = true;
-          const bool may_be_there = open.half < self->state.parts.former_end;
-          due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
-          encode_copy(one.drafts, half, parked_topic, half.properties);
-          log::warn("transaction-parked", "the outcome of the transaction of ",
-                    log::one_message{open.unique_key, trace_id_in(half.properties)}, " for topic ",
-                    open.queue.topic, " of producer group ", open.producer_group,
-                    " is unknown; decide with cafmq transaction resolve ", open.unique_key,
-                    " commit|rollback");
-          delivering::deliver(self, caf::actor_cast<delay_host_handle>(self->state.parts.broker),
-                              message_type::transaction, {std::move(one)}, [=] {
-                                self->state.table.end(at, open.half, transaction_end::parked);
-                                note_soon(self);
-                              });
-        },
-        [=](bool) {
-          if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
-        }});
-}
-
-std::chrono::milliseconds longest_without_producer(const store_config& store) {
-  // With a tier, fileReservedTime is only the time on the local disk, and may be 0. A replica that
-  // was started without the location of its tier has only that value.
-  const std::chrono::milliseconds retention =
-    store.tiered_store_file_path.empty()
-      ? store.file_reserved_time
-      : std::max(store.file_reserved_time, store.tiered_store_file_reserved_time);
-  return std::max<std::chrono::milliseconds>(retention, std::chrono::hours{1});
-}
-
 // -- questions ------------------------------------------------------------------------------------
 
 /// Open half messages of one producer group and topic, held, with what is written and asked of
@@ -203,13 +164,7 @@ void wait_for_producers(pointer self, const questions_ptr& all) {
   auto& state = self->state;
   const auto longest = state.config.transaction_check_interval.count() * intervals_at_one_place;
   const auto now = state.parts.clock();
-  const auto oldest = now - longest_without_producer(state.config.store).count();
   std::erase_if(all->halves, [&](const auto& one) {
-    if (state.table.miss_producer(one.second) >= time_to_reconnect
-        && state.table.opened_at(one.second) <= oldest) {
-      park(self, one.second);
-      return true;
-    }
     if (now - state.table.moved_at(one.second) >= longest) return false;
     state.table.put_off(one.second, now);
     return true;
@@ -232,15 +187,54 @@ void ask_group(pointer self, const questions_ptr& all) {
       [=](const caf::error&) { put_off_all(self, *all); });
 }
 
+// -- those that nobody knows about ----------------------------------------------------------------
+
+void park(pointer self, const open_transaction& open) {
+  const auto at = self->state.table.find(open.half).at;
+  const auto parked = std::make_shared<bool>(false);
+  read(self,
+       {half_topic,
+        {at},
+        [=](const record_view& half) {
+          *parked = true;
+          const bool may_be_there = open.half < self->state.parts.former_end;
+          due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
+          encode_copy(one.drafts, half, parked_topic, half.properties);
+          log::warn("transaction-parked", "the outcome of the transaction of ",
+                    log::one_message{open.unique_key, trace_id_in(half.properties)}, " for topic ",
+                    open.queue.topic, " of producer group ", open.producer_group,
+                    " is unknown; decide with cafmq transaction resolve ", open.unique_key,
+                    " commit|rollback");
+          delivering::deliver(self, caf::actor_cast<delay_host_handle>(self->state.parts.broker),
+                              message_type::transaction, {std::move(one)}, [=] {
+                                self->state.table.end(at, open.half, transaction_end::parked);
+                                note_soon(self);
+                              });
+        },
+        [=](bool) {
+          if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
+        }});
+}
+
 void ask_due(pointer self) {
   decide_waiting(self);
   auto& state = self->state;
   const auto now = state.parts.clock();
+  const auto& store = state.config.store;
+  // With a tier, fileReservedTime is only the time on the local disk, and may be 0. A replica that
+  // was started without the location of its tier has only that value.
+  const std::chrono::milliseconds retention =
+    store.tiered_store_file_path.empty()
+      ? store.file_reserved_time
+      : std::max(store.file_reserved_time, store.tiered_store_file_reserved_time);
+  const auto longest = std::max<std::chrono::milliseconds>(retention, std::chrono::hours{1});
   std::map<std::pair<group_name, topic_name>, questions_ptr> groups;
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);
   for (const auto& half : due) {
-    if (half.checks >= state.config.transaction_check_max) {
+    if (half.checks >= state.config.transaction_check_max
+        || (now - state.table.opened_at(half) >= longest.count()
+            && state.table.note_late_attempt(half) >= time_to_reconnect)) {
       park(self, half);
       continue;
     }

@@ -203,13 +203,14 @@ void transaction_table::put_off(const open_transaction& held, wall_time_ms now) 
   schedule(known->second, now + timeout_);
 }
 
-std::chrono::milliseconds transaction_table::miss_producer(const open_transaction& held) {
+std::chrono::milliseconds transaction_table::note_late_attempt(const open_transaction& held) {
   constexpr std::int64_t shortest_pause = 1'000; // between two looks
   const auto known = known_.find(held.half);
   if (known == known_.end()) return {};
   auto& half = known->second;
-  if (std::exchange(half.missed_after, held.checks) != held.checks) half.misses = 0;
-  return std::chrono::milliseconds{half.misses++ * std::max(timeout_, shortest_pause)};
+  if (const auto before = std::exchange(half.late_checks, held.checks))
+    half.late_for += std::max(*before == held.checks ? timeout_ : interval_, shortest_pause);
+  return std::chrono::milliseconds{half.late_for};
 }
 
 void transaction_table::move(const open_transaction& held, queue_offset to, log_position position,

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -71,9 +72,10 @@ public:
   std::vector<open_transaction> take_due(wall_time_ms now, std::size_t count_max);
   /// Nobody can be asked now.
   void put_off(const open_transaction& held, wall_time_ms now);
-  /// No producer was found for it. Returns how long the broker has tried since the last check. The
-  /// attempts are counted, so that a suspension or a clock jump adds nothing.
-  std::chrono::milliseconds miss_producer(const open_transaction& held);
+  /// Notes an attempt to check one that is older than the retention. Returns for how long the
+  /// broker has tried that. It adds up the planned pauses, so a suspension or a clock jump adds
+  /// nothing.
+  std::chrono::milliseconds note_late_attempt(const open_transaction& held);
   /// It was stored again, since a producer is asked.
   void move(const open_transaction& held, queue_offset to, log_position position, wall_time_ms now);
   /// Since when it lies at its place.
@@ -113,9 +115,9 @@ private:
     queue_offset at;
     wall_time_ms opened_at = 0;
     wall_time_ms moved_at = 0;
-    wall_time_ms put_off_at = 0;   ///< since it was moved; 0: never
-    std::int64_t misses = 0;       ///< attempts that found no producer,
-    std::int32_t missed_after = 0; ///< after so many checks
+    wall_time_ms put_off_at = 0;             ///< since it was moved; 0: never
+    std::int64_t late_for = 0;               ///< see `note_late_attempt`
+    std::optional<std::int32_t> late_checks; ///< its checks at the last such attempt
   };
 
   half_place& at(queue_offset offset) { return places_[static_cast<std::size_t>(offset - first_)]; }

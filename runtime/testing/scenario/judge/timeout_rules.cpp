@@ -57,11 +57,19 @@ bool may_stay_undecided(const story& of, const disturbances& faults, std::string
     return result;
   };
   const auto checks = least("transactionCheckMax", 15);
+  const std::chrono::hours retention{least("fileReservedTime", 72)};
   const auto misses_all_checks = [&](const broker_role& broker) {
     const auto settings = settings_of(of, broker);
     const auto interval = milliseconds_in(settings, "transactionCheckInterval", 30s);
     story_time due = milliseconds_in(settings, "transactionTimeOut", 6s);
-    for (auto left = checks; left > 0; --left, due += interval)
+    // A transaction is also parked two minutes after it has become as old as the retention.
+    const auto outlives_it = [&](const step& one) {
+      return one.what == deed::skip && one.by >= retention && one.at >= sent
+             && one.at <= acknowledged + due + interval
+             && faults.interrupt({producer}, one.at + 2min - interval - heartbeat, one.at + 2min);
+    };
+    for (auto left = checks; left > 0 && std::ranges::none_of(of.steps, outlives_it);
+         --left, due += interval)
       if (!faults.interrupt({producer}, sent + due - heartbeat, acknowledged + due + interval))
         return false;
     return true;
