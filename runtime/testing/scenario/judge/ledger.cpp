@@ -164,7 +164,8 @@ private:
   bool has_passed(const audit_entry& one, const ledger_entry& entry,
                   const message_place& place) const {
     return one.place.offset > place.offset && one.at > entry.acknowledged->at
-           && one.place == message_place{place.topic, place.broker, place.queue, one.place.offset};
+           && one.place == message_place{place.topic, place.broker, place.queue, one.place.offset}
+           && !may_reuse_offset(entry, one.at);
   }
 
   /// When its queue was first seen to begin behind it, or else `latest`.
@@ -211,7 +212,7 @@ private:
     const auto is_passed_by = [&](std::string_view group) {
       return std::ranges::any_of(run_.end.audit, [&](const audit_entry& one) {
         return one.what == fact::progress && one.who == group && has_passed(one, entry, place)
-               && !expiry_at(entry, one.at) && !may_reuse_offset(entry, one.at);
+               && !expiry_at(entry, one.at);
       });
     };
     const auto may_hold_it = [&](const step& one) {
