@@ -7,7 +7,7 @@ import shutil
 import tempfile
 
 from selenium import webdriver
-from selenium.common.exceptions import StaleElementReferenceException
+from selenium.common.exceptions import StaleElementReferenceException, TimeoutException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
@@ -83,7 +83,10 @@ class Browser:
                         where)
 
     def see(self, text, where="body", seconds=WAIT_SECONDS):
-        self.until(lambda: text in self.text(where), f'"{text}" is not there: {self.text(where)[:600]}', seconds)
+        try:
+            self.until(lambda: text in self.text(where), "", seconds)
+        except TimeoutException:
+            raise TimeoutException(f'"{text}" is not there: {self.text(where)[:1500]}') from None
 
     def see_no(self, text, where="body", seconds=WAIT_SECONDS):
         self.until(lambda: text not in self.text(where), f'"{text}" is still there', seconds)

@@ -12,7 +12,7 @@ from harness.waiting import wait_for
 class Stage(Cluster):
     def start_with_console(self, name, settings):
         return self.start(name, {**settings, "console": {"listenPort": ports.free_port(), **settings.get("console", {})},
-                                 "client": {"mqClientApiTimeout": 30_000}})  # the machine may be busy
+                                 "client": {"mqClientApiTimeout": 10_000}})  # a request in flight to a killed broker waits this long
 
     def start_alone(self, **sections):
         """A name server and a broker in one process."""
