@@ -21,4 +21,5 @@ if [ $# -gt 0 ]; then
 fi
 # shellcheck disable=SC2086 # these are words
 [ -z "$targets" ] || build build -- $targets
-exec ctest --test-dir build --parallel "$(compile_jobs)" --output-on-failure "$@"
+# The real-time suites mostly wait, so two of them run in addition to one suite per core.
+exec ctest --test-dir build --parallel "$(($(compile_jobs) + 2))" --output-on-failure "$@"
