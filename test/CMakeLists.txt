@@ -1,7 +1,7 @@
 # What they test is optimized; they themselves need not be.
 add_compile_options(-O0 -g0)
 set(precompiled cafmq_test_precompiled)
-cafmq_add_precompiled(${precompiled} ${actor_headers} <doctest/doctest.h> <filesystem> <fstream>)
+cafmq_add_precompiled(${precompiled} ${actor_headers} <doctest/doctest.h> <filesystem> <fstream> support/printed_results.hpp)
 
 # What several test programs share is compiled once.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
