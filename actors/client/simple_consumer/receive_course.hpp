@@ -37,6 +37,8 @@ public:
   std::vector<question> next(const std::vector<source>& sources, time_point now);
   /// A question brought nothing.
   void came_empty(const source& from);
+  /// The same, from a topic that the program has not subscribed to. The errors of the others stand.
+  void withdraw(const source& from) { std::erase(open_, from); }
   /// It brought an error: the broker rests for a moment.
   void failed(const source& from, caf::error why, time_point now);
 

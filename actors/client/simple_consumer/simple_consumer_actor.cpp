@@ -43,6 +43,9 @@ using time_point = receive_course::time_point;
 
 /// While a call waits, deadlines and new brokers are looked at so often.
 constexpr std::chrono::milliseconds look_interval{50};
+/// Over the remoting protocol, a retry topic has a route before it exists. A broker that lacks it
+/// is asked again after this time.
+constexpr std::chrono::seconds missing_retry_topic_interval{1};
 
 struct state {
   static inline const char* name = "simple_consumer";
@@ -71,6 +74,7 @@ struct state {
   std::map<topic_name, topic_view> views;
   std::map<broker_name, broker_handle> links;
   std::map<broker_name, std::string> refusals; ///< of those that do not take it as a member
+  std::map<broker_name, time_point> lacks_retry_topic_until;
   std::map<std::uint64_t, call> calls;
   std::uint64_t last_call = 0;
   expired_call expired;
@@ -133,8 +137,13 @@ void show(pointer self, const topic_view& view) {
 
 // -- messages -------------------------------------------------------------------------------------
 
+/// False for the retry topic, unless the program has named it.
+bool is_subscribed(const state& state, const topic_name& topic) {
+  return std::ranges::count(state.parts.subscriptions, topic, &subscription::topic) > 0;
+}
+
 /// In turn, so that no broker is always the last.
-std::vector<receive_course::source> sources(const state& state) {
+std::vector<receive_course::source> sources(const state& state, time_point now) {
   std::vector<receive_course::source> all;
   for (const auto& [topic, view] : state.views)
     for (const auto& [broker, link] : view.readers) {
@@ -142,7 +151,10 @@ std::vector<receive_course::source> sources(const state& state) {
         std::ranges::any_of(view.read_queues, [&name = broker](const message_queue& queue) {
           return queue.broker == name;
         });
-      if (has_queues) all.push_back({broker, topic});
+      const auto lacks = state.lacks_retry_topic_until.find(broker);
+      const bool is_missing = lacks != state.lacks_retry_topic_until.end() && now < lacks->second
+                              && !is_subscribed(state, topic);
+      if (has_queues && !is_missing) all.push_back({broker, topic});
     }
   if (!all.empty())
     std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(state.turn % all.size()),
@@ -211,6 +223,12 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
     if (auto& expired = self->state.expired; expired.number == number && !is_given_up())
       std::erase(expired.open, question.to);
   };
+  const auto note_empty = [=](receive_course& course) {
+    if (is_subscribed(self->state, question.to.topic))
+      course.came_empty(question.to);
+    else
+      course.withdraw(question.to);
+  };
   make_request(self, link, question.suspend + state.parts.request_limit, std::move(request))
     .then(
       [=](const popped_messages& content) {
@@ -227,14 +245,22 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
           calls.erase(call);
           return;
         }
-        if (!is_given_up()) call->second.course.came_empty(question.to);
+        if (!is_given_up()) note_empty(call->second.course);
         go_on(self);
       },
       [=](const caf::error& why) {
         note_response();
         const auto call = self->state.calls.find(number);
         if (call == self->state.calls.end() || is_given_up()) return;
-        call->second.course.failed(question.to, why, self->clock().now());
+        const auto now = self->clock().now();
+        if (code_of(why) == errc::topic_not_exist
+            && !is_subscribed(self->state, question.to.topic)) {
+          self->state.lacks_retry_topic_until[question.to.broker] =
+            now + missing_retry_topic_interval;
+          note_empty(call->second.course);
+        } else {
+          call->second.course.failed(question.to, why, now);
+        }
         go_on(self);
       });
 }
@@ -250,7 +276,10 @@ std::string problem_of(const state& state) {
 
 void end(pointer self, state::call& call) {
   auto why = call.course.problem();
-  if (auto problem = problem_of(self->state); !why && self->state.links.empty() && !problem.empty())
+  const bool has_broker = std::ranges::any_of(self->state.views, [=](const auto& one) {
+    return is_subscribed(self->state, one.first) && !one.second.readers.empty();
+  });
+  if (auto problem = problem_of(self->state); !why && !has_broker && !problem.empty())
     why = make_error(errc::broker_not_exist, std::move(problem));
   if (why)
     call.promise.deliver(std::move(why));
@@ -280,7 +309,7 @@ void go_on(pointer self) {
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, call] : state.calls)
     numbers.push_back(number);
-  const auto all = sources(state);
+  const auto all = sources(state, now);
   for (const auto number : numbers) {
     auto& call = state.calls.at(number);
     for (const auto& question : call.course.next(all, now))

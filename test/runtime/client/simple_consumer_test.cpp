@@ -110,6 +110,40 @@ TEST_CASE("simple_consumer: a topic that nobody serves has a sentence") {
   CHECK(nothing.sentence().find("topic ordrs") != std::string::npos);
 }
 
+TEST_CASE("simple_consumer: the retry topic neither causes an error nor hides one") {
+  for (const auto protocol : {client_protocol::native, client_protocol::rocketmq}) {
+    CAPTURE(protocol);
+    fixture f;
+    auto config = f.settings();
+    config.protocol = protocol;
+    const client link{config};
+    const auto check_mistyped_topic = [&] {
+      simple_consumer mistyped{link, billing};
+      REQUIRE(mistyped.subscribe("ordrs"));
+      REQUIRE(test::await_problem(mistyped).starts_with("topic ordrs"));
+      const auto nothing = mistyped.receive(32, 60s, 300ms);
+      CHECK(nothing.code() == errc::broker_not_exist);
+      CHECK(nothing.sentence().starts_with("topic ordrs"));
+    };
+    f.send(1);
+    simple_consumer consumer{link, billing};
+    REQUIRE(consumer.subscribe("orders"));
+    const auto first = receive(consumer, 1, 60s, 10s);
+    REQUIRE(first.size() == 1);
+    check_mistyped_topic();
+    REQUIRE(consumer.give_up(first[0]));
+    // The broker writes the dead letter after its response.
+    const auto deadline = std::chrono::steady_clock::now() + 20s;
+    while (admin{f.members}.resend_dead_letters({"billing"}).value() == 0)
+      REQUIRE(std::chrono::steady_clock::now() < deadline);
+    const auto resent = receive(consumer, 1, 60s, 10s);
+    REQUIRE(resent.size() == 1);
+    CHECK(resent[0].body() == first[0].body());
+    REQUIRE(consumer.ack(resent));
+    check_mistyped_topic();
+  }
+}
+
 TEST_CASE("message types: a topic takes only those that it is for") {
   fixture f;
   admin cluster{f.members};

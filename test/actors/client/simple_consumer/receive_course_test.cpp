@@ -74,6 +74,11 @@ TEST_CASE("receive_course: an error counts when no broker has answered") {
     course.came_empty(b);
     CHECK_FALSE(course.problem());
   }
+  SUBCASE("only for the retry topic") {
+    course.withdraw(b);
+    CHECK(course.open().empty());
+    CHECK(code_of(course.problem()) == errc::no_permission);
+  }
   SUBCASE("none has") {
     course.failed(b, make_error(errc::no_permission, "no"), start);
     CHECK(code_of(course.problem()) == errc::no_permission);
