@@ -62,11 +62,19 @@ bool may_stay_undecided(const story& of, const disturbances& faults, std::string
     const auto settings = settings_of(of, broker);
     const auto interval = milliseconds_in(settings, "transactionCheckInterval", 30s);
     story_time due = milliseconds_in(settings, "transactionTimeOut", 6s);
-    // A transaction is also parked two minutes after it has become as old as the retention.
+    // A transaction that has become as old as the retention is checked for two more minutes.
+    const auto pause = std::max<story_time>({interval, due, 1s});
+    const auto misses_late_checks = [&](story_time at) {
+      const auto end = at + 2min;
+      do {
+        if (!faults.interrupt({producer}, at - heartbeat, at + pause)) return false;
+        at += pause;
+      } while (at + pause <= end);
+      return true;
+    };
     const auto outlives_it = [&](const step& one) {
       return one.what == deed::skip && one.by >= retention && one.at >= sent
-             && one.at <= acknowledged + due + interval
-             && faults.interrupt({producer}, one.at + 2min - interval - heartbeat, one.at + 2min);
+             && one.at <= acknowledged + due + interval && misses_late_checks(one.at);
     };
     for (auto left = checks; left > 0 && std::ranges::none_of(of.steps, outlives_it);
          --left, due += interval)

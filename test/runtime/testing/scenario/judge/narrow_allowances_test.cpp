@@ -191,6 +191,20 @@ TEST_CASE("transactions: a commit is parked only if no check could be answered")
   }
 }
 
+TEST_CASE("transactions: an old commit is parked only if no late check could be answered") {
+  for (const auto& [gone, back] : {std::pair{101, 130'000}, {101, 40'000}, {100'000, 130'000}}) {
+    checked_run told;
+    told.sender().transactions = true;
+    told.acknowledged(100, 0, 0);
+    told.does(1'000, deed::skip, {});
+    told.of.steps.back().by = std::chrono::days{4};
+    told.befalls(gone, deed::kill, happening::killed, "shop");
+    told.befalls(back, deed::start, happening::started, "shop");
+    told.audit(500'000, kind::parked);
+    CHECK(told.keeps("stored is consumed") == (gone == 101 && back == 130'000));
+  }
+}
+
 TEST_CASE("repeats: a fault does not bring back what was committed long before") {
   for (const auto at : {5'000, 20'000}) {
     checked_run told;
