@@ -6,6 +6,7 @@
 
 #include "actors/broker/deferred/delivery_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_state_actor.hpp"
+#include "actors/rules/retention_time.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/big_endian.hpp"
@@ -220,14 +221,8 @@ void ask_due(pointer self) {
   decide_waiting(self);
   auto& state = self->state;
   const auto now = state.parts.clock();
-  const auto& store = state.config.store;
-  // With a tier, fileReservedTime is only the time on the local disk, and may be 0. A replica that
-  // was started without the location of its tier has only that value.
-  const std::chrono::milliseconds retention =
-    store.tiered_store_file_path.empty()
-      ? store.file_reserved_time
-      : std::max(store.file_reserved_time, store.tiered_store_file_reserved_time);
-  const auto longest = std::max<std::chrono::milliseconds>(retention, std::chrono::hours{1});
+  const auto longest = std::max<std::chrono::milliseconds>(retention_with_tier(state.config.store),
+                                                           std::chrono::hours{1});
   std::map<std::pair<group_name, topic_name>, questions_ptr> groups;
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);

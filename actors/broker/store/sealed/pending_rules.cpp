@@ -7,6 +7,7 @@
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/topic_expiry.hpp"
 #include "actors/broker/store/store_stalls.hpp"
+#include "actors/rules/retention_time.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
@@ -97,9 +98,8 @@ consumer_positions::retention(const topic_name& topic) const {
 std::chrono::milliseconds consumer_positions::retention(const topic_name& topic,
                                                         const store_config& config) const {
   if (const auto own = retention(topic)) return *own;
-  if (config.tiered_store_file_path.empty() || !is_tiered(topic) || planted(bug::expire_tier_early))
-    return config.file_reserved_time;
-  return std::max(config.file_reserved_time, config.tiered_store_file_reserved_time);
+  if (!is_tiered(topic) || planted(bug::expire_tier_early)) return config.file_reserved_time;
+  return retention_with_tier(config);
 }
 
 std::vector<const group_progress*> consumer_positions::readers_of(const topic_name& topic) const {
