@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "messages/admin/promotion.hpp"
+#include "runtime/admin/controller_leader.hpp"
 #include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/operation_requests.hpp"
 
@@ -58,28 +59,6 @@ std::vector<member_report> member_at(const cluster_questions& cluster, const bro
 bool leads(const cluster_questions& cluster, const broker_handle& broker) {
   const auto status = cluster.ask<broker_status>(broker, get_broker_status{});
   return status && status->replication.duty == broker_duty::leading;
-}
-
-struct leading_controller {
-  controller_handle handle;
-  controller_status status;
-  capability_set capabilities;
-};
-
-leading_controller leader_of(const cluster_questions& cluster,
-                             const std::vector<std::string>& addresses) {
-  for (const auto& address : addresses) {
-    const auto link =
-      cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
-    if (!link) continue;
-    auto status = cluster.ask<controller_status>(link->handle, get_controller_status{});
-    if (status && status->leader == status->id)
-      return {link->handle, std::move(*status), link->capabilities};
-  }
-  refuse(errc::request_timeout,
-         "the controllers have no leader, so the master cannot be changed; a majority of the "
-           + std::to_string(addresses.size())
-           + " controllers must run. cafmq cluster show lists those that are down");
 }
 
 /// Follows a change of the master from outside.
@@ -229,16 +208,24 @@ address_list controllers_before_change(const cluster_questions& cluster, const a
   return before;
 }
 
-/// A replica that `forget_reign` removes while others of its broker name run.
-std::optional<known_replica> removable_replica(const cluster_questions& cluster,
-                                               const std::string& leader, const broker_name& name) {
-  if (const auto listing = replicas_at(cluster, leader))
-    for (const auto& [current, replicas] : listing->brokers)
-      for (const auto& one : replicas)
-        if (current.broker == name && !one.is_running
-            && std::ranges::count(current.in_sync, one.id) == 0)
-          return one;
-  return std::nullopt;
+/// The address of what `forget_reign` would remove: of the last master or, while other replicas are
+/// registered, of a stopped one. nullopt: nothing.
+caf::expected<std::optional<std::string>> forgettable(const cluster_questions& cluster,
+                                                      const leading_controller& leader,
+                                                      const broker_name& name, bool is_registered) {
+  const std::optional<std::string> nothing;
+  const auto known = std::ranges::find(leader.status.reigns, name, &reign::broker);
+  if (known == leader.status.reigns.end()) return nothing;
+  if (!is_registered) return std::optional{known->address};
+  const auto listing = replicas_at(cluster, leader.address);
+  if (!listing && code_of(listing.error()) == errc::is_slave) return listing.error();
+  if (!listing) return nothing; // an earlier release
+  for (const auto& [current, replicas] : listing->brokers)
+    for (const auto& one : replicas)
+      if (current.broker == name && !one.is_running
+          && std::ranges::count(current.in_sync, one.id) == 0)
+        return std::optional{one.address};
+  return nothing;
 }
 
 void await_controllers(const cluster_questions& cluster, const std::vector<std::string>& wanted) {
@@ -329,28 +316,31 @@ std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
 std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
                                                  const broker_name& name) {
   const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
+  const auto addresses = controllers_of_brokers(cluster);
+  const auto knows_name = [&](const controller_status& one) {
+    return std::ranges::count(one.reigns, name, &reign::broker) > 0;
+  };
   constexpr std::chrono::milliseconds forget_patience{3'000};
-  for (const auto& one : controllers(cluster, controllers_of_brokers(cluster))) {
-    if (!one.status || one.status->leader != one.status->id
-        || std::ranges::count(one.status->reigns, name, &reign::broker) == 0)
-      continue;
-    const auto stopped = removable_replica(cluster, one.address, name);
-    if (is_registered && !stopped) break;
-    const auto ask = [&] {
-      const auto leader = leader_of(cluster, {one.address}).handle;
-      return cluster.ask<reign>(caf::actor_cast<controller_set_handle>(leader), forget_reign{name});
-    };
-    // For one lease, a new leader cannot tell whether a replica runs.
-    const auto deadline = std::chrono::steady_clock::now() + forget_patience;
-    auto last = ask();
-    for (; !last && code_of(last.error()) == errc::invalid_parameter
-           && std::chrono::steady_clock::now() < deadline;
-         last = ask())
-      std::this_thread::sleep_for(forget_patience / 10);
-    if (!last) refuse(last.error());
-    return is_registered ? stopped->address : last->address;
+  std::optional<steady_clock::time_point> deadline;
+  std::optional<std::string> in_doubt; // a leader that has been replaced may have committed it
+  for (;; std::this_thread::sleep_for(forget_patience / 10)) {
+    const auto [leader, followers] = find_leader(cluster, addresses);
+    if (std::ranges::any_of(followers, knows_name)) refuse_without_leader(addresses);
+    if (!leader) return in_doubt;
+    if (!deadline) deadline = steady_clock::now() + forget_patience;
+    const auto address = forgettable(cluster, *leader, name, is_registered);
+    if (address && !*address) return in_doubt;
+    const auto controller = caf::actor_cast<controller_set_handle>(leader->handle);
+    const auto last =
+      address ? cluster.ask<reign>(controller, forget_reign{name}) : address.error();
+    if (last) return *address;
+    const auto code = code_of(last.error());
+    if (address && code == errc::is_slave) in_doubt = *address;
+    // invalid_parameter: for one lease, a new leader cannot tell whether a replica runs.
+    const bool may_pass =
+      code == errc::invalid_parameter || code == errc::is_slave || code == errc::broker_not_exist;
+    if (!may_pass || steady_clock::now() >= *deadline) refuse(last.error());
   }
-  return std::nullopt;
 }
 
 controller_set change_controller_set(const cluster_questions& cluster,

@@ -33,8 +33,8 @@ controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& removed);
 
 /// The controllers forget a broker name of which no replica is registered, and else its stopped
-/// replicas. Returns the address of its last master, or of such a replica; nullopt: no leading
-/// controller has anything to forget.
+/// replicas. Returns the address of its last master, or of such a replica; nullopt: no controller
+/// that responds has anything to forget.
 std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
                                                  const broker_name& name);
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "actors/rules/site_move.hpp"
+#include "runtime/admin/controller_leader.hpp"
 #include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/replication_questions.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -215,11 +216,8 @@ private:
   std::optional<controller_status> leader_for(const site_replica& replica) const {
     const auto status = ask_at<broker_status, broker_handle>(replica.address, get_broker_status{});
     if (!status) refuse(info_of(replica.address), status.error());
-    for (const auto& address : status->controllers)
-      if (const auto one = controllers(cluster_, {address}).front().status;
-          one && one->leader == one->id)
-        return *one;
-    return std::nullopt;
+    const auto leader = find_leader(cluster_, status->controllers).leader;
+    return leader ? std::optional{leader->status} : std::nullopt;
   }
 
   /// With nodes of release 1.3, the standby's name servers know only broker names with a learner.

@@ -26,6 +26,24 @@ def test_changes_name_a_stopped_broker_until_it_is_forgotten():
             cluster.cafmq(line)
 
 
+def test_forget_waits_for_an_election_and_fails_without_a_majority():
+    with ControlledCluster() as cluster:
+        cluster.boot()
+        for name in ("broker-a", "broker-b", "broker-c"):
+            cluster.add_broker(name)
+        for name in ("broker-b", "broker-c"):
+            cluster.stop_broker(name)
+
+        def remembered():
+            return {one["brokerName"] for line in cluster.show() if line.get("leads") for one in line["masters"]}
+
+        cluster.controllers[cluster.leading_controller()].kill()
+        cluster.cafmq("cluster forget broker-b")
+        assert wait_for(remembered, "a leading controller") == {"broker-a", "broker-c"}
+        cluster.controllers[cluster.leading_controller()].kill()
+        assert "a majority of the 3 controllers must run" in cluster.run("cluster forget broker-c", code=3).stderr
+
+
 def test_each_change_names_a_stopped_broker_after_name_server_and_controllers_restart():
     with ControlledCluster() as cluster:
         cluster.boot()
