@@ -165,7 +165,8 @@ class Soak(Cluster):
     def replay(self) -> None:
         """Other consumers rarely read the tier. Without this, a replica could start its tier threads and fill its cache late in the run."""
         group = f"replay{self.changes.total()}"
-        count = min(len(numbers_in(self.folder / "events.sent")), self.replayed_max) or 1
+        queues = map(json.loads, self.command("topic show events --json").splitlines())  # no new group reads removed queues
+        count = min(sum(one["maxOffset"] - one["minOffset"] for one in queues if "r" in one["perm"]), self.replayed_max) or 1
         assert len(self.command(f"consume events --group {group} --from first --count {count} --idle-exit 30").splitlines()) == count
         self.command(f"group delete {group} --yes")
 
