@@ -70,7 +70,8 @@ bool may_stay_undecided(const story& of, const disturbances& faults, std::string
         if (!faults.interrupt({producer}, at - heartbeat, at + pause)) return false;
         at += pause;
       } while (at + pause <= end);
-      return true;
+      // The pauses need not divide the two minutes.
+      return faults.interrupt({producer}, end - interval - heartbeat, end);
     };
     const auto outlives_it = [&](const step& one) {
       return one.what == deed::skip && one.by >= retention && one.at >= sent

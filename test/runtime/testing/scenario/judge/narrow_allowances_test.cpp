@@ -205,6 +205,22 @@ TEST_CASE("transactions: an old commit is parked only if no late check could be 
   }
 }
 
+TEST_CASE("transactions: the last late check counts with any check interval") {
+  for (const auto* setting : {"transactionCheckInterval=50000", "transactionTimeOut=100000"})
+    for (const auto back : {25'000, 130'000}) {
+      checked_run told;
+      told.of.brokers[0].settings = {setting};
+      told.sender().transactions = true;
+      told.acknowledged(100, 0, 0);
+      told.does(1'000, deed::skip, {});
+      told.of.steps.back().by = std::chrono::days{4};
+      told.befalls(101, deed::kill, happening::killed, "shop");
+      told.befalls(back, deed::start, happening::started, "shop");
+      told.audit(500'000, kind::parked);
+      CHECK(told.keeps("stored is consumed") == (back == 130'000));
+    }
+}
+
 TEST_CASE("repeats: a fault does not bring back what was committed long before") {
   for (const auto at : {5'000, 20'000}) {
     checked_run told;
