@@ -56,13 +56,21 @@ bool receive_course::is_over(time_point now) const {
 void receive_course::came_empty(const source& from) {
   std::erase(open_, from);
   has_heard_ = true;
-  problem_ = {};
 }
 
 void receive_course::failed(const source& from, caf::error why, time_point now) {
   std::erase(open_, from);
-  if (!has_heard_) problem_ = std::move(why);
+  if (why) problems_[from.broker] = std::move(why);
   if (!is_first_round_) rests_until_ = now + rest_after_error;
+}
+
+void receive_course::reconnected(const broker_name& broker) {
+  problems_.erase(broker);
+  std::erase_if(asked_, [&](const source& one) { return one.broker == broker; });
+}
+
+caf::error receive_course::problem() const {
+  return has_heard_ || problems_.empty() ? caf::error{} : problems_.begin()->second;
 }
 
 } // namespace cafmq

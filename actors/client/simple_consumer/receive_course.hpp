@@ -3,6 +3,7 @@
 #include <caf/error.hpp>
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <vector>
 
 #include "messages/ids.hpp"
@@ -41,13 +42,15 @@ public:
   void withdraw(const source& from) { std::erase(open_, from); }
   /// It brought an error: the broker rests for a moment.
   void failed(const source& from, caf::error why, time_point now);
+  /// Another connection serves this broker name now, so the responses of the former one are void.
+  void reconnected(const broker_name& broker);
 
   /// Questions that nobody has answered yet.
   const std::vector<source>& open() const { return open_; }
   /// Its time is over, and everybody was asked.
   bool is_over(time_point now) const;
   /// Why there is nothing, when no broker has said that it has none.
-  const caf::error& problem() const { return problem_; }
+  caf::error problem() const;
 
 private:
   time_point until_;
@@ -57,7 +60,7 @@ private:
   time_point patient_until_{}; ///< with those that were asked
   time_point rests_until_{};
   bool has_heard_ = false; ///< that some broker has none
-  caf::error problem_;
+  std::map<broker_name, caf::error> problems_;
 };
 
 } // namespace cafmq

@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/client/simple_consumer/initial_connections.hpp"
 #include "actors/client/simple_consumer/receive_course.hpp"
 #include "actors/rules/pop_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
@@ -73,6 +74,7 @@ struct state {
   std::map<topic_name, subscription_expression> expressions;
   std::map<topic_name, topic_view> views;
   std::map<broker_name, broker_handle> links;
+  initial_connections connections;
   std::map<broker_name, std::string> refusals; ///< of those that do not take it as a member
   std::map<broker_name, time_point> lacks_retry_topic_until;
   std::map<std::uint64_t, call> calls;
@@ -94,6 +96,11 @@ void look_soon(pointer self) {
 
 // -- the group ------------------------------------------------------------------------------------
 
+bool is_linked_to(const state& state, const broker_name& broker, const broker_handle& link) {
+  const auto known = state.links.find(broker);
+  return known != state.links.end() && known->second == link;
+}
+
 void join(pointer self, const broker_name& broker, const broker_handle& link) {
   auto& parts = self->state.parts;
   join_consumer_group request;
@@ -106,24 +113,26 @@ void join(pointer self, const broker_name& broker, const broker_handle& link) {
   make_request(self, link, parts.request_limit, std::move(request))
     .then([=](const group_joined&) { self->state.refusals.erase(broker); },
           [=](const caf::error& why) {
-            self->state.refusals[broker] = sentence(why);
+            if (is_linked_to(self->state, broker, link))
+              self->state.refusals[broker] = sentence(why);
             log::debug("join-failed", sentence(why));
           });
-}
-
-bool is_linked_to(const state& state, const broker_name& broker, const broker_handle& link) {
-  const auto known = state.links.find(broker);
-  return known != state.links.end() && known->second == link;
 }
 
 void show(pointer self, const topic_view& view) {
   auto& state = self->state;
   state.views[view.topic] = view;
+  state.connections.show(view, self->clock().now() + state.parts.request_limit);
   std::map<broker_name, broker_handle> links;
   for (const auto& [topic, one] : state.views)
     links.insert(one.readers.begin(), one.readers.end());
-  for (const auto& [broker, link] : links)
-    if (!is_linked_to(state, broker, link)) join(self, broker, link);
+  for (const auto& [broker, link] : links) {
+    if (is_linked_to(state, broker, link)) continue;
+    state.refusals.erase(broker);
+    for (auto& [number, call] : state.calls)
+      call.course.reconnected(broker);
+    join(self, broker, link);
+  }
   // A former master may not respond for a long time.
   for (auto& [number, call] : state.calls)
     for (const auto& one : std::vector{call.course.open()})
@@ -154,7 +163,8 @@ std::vector<receive_course::source> sources(const state& state, time_point now) 
       const auto lacks = state.lacks_retry_topic_until.find(broker);
       const bool is_missing = lacks != state.lacks_retry_topic_until.end() && now < lacks->second
                               && !is_subscribed(state, topic);
-      if (has_queues && !is_missing) all.push_back({broker, topic});
+      if (has_queues && !is_missing && !state.connections.awaits_master_of(broker, now))
+        all.push_back({broker, topic});
     }
   if (!all.empty())
     std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(state.turn % all.size()),
@@ -266,11 +276,11 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
 }
 
 /// Why there is nothing, when something is wrong.
-std::string problem_of(const state& state) {
+std::string problem_of(const state& state, time_point now) {
   for (const auto& [topic, view] : state.views)
     if (!view.problem_sentence.empty() && !is_retry_topic(topic)) return view.problem_sentence;
   for (const auto& [broker, why] : state.refusals)
-    return why;
+    if (!state.connections.awaits_master_of(broker, now)) return why;
   return {};
 }
 
@@ -279,7 +289,8 @@ void end(pointer self, state::call& call) {
   const bool has_broker = std::ranges::any_of(self->state.views, [=](const auto& one) {
     return is_subscribed(self->state, one.first) && !one.second.readers.empty();
   });
-  if (auto problem = problem_of(self->state); !why && !has_broker && !problem.empty())
+  if (auto problem = problem_of(self->state, self->clock().now());
+      !why && !has_broker && !problem.empty())
     why = make_error(errc::broker_not_exist, std::move(problem));
   if (why)
     call.promise.deliver(std::move(why));
@@ -396,7 +407,7 @@ inbox::behavior_type simple_consumer_actor(pointer self, simple_consumer_parts p
     [=](const settle_received& request) { return take_settling(self, request); },
     [=](const close_consumer&) { return close(self); },
     [=](const get_consumer_status&) {
-      return consumer_status{{}, problem_of(self->state)};
+      return consumer_status{{}, problem_of(self->state, self->clock().now())};
     },
     [=](look_again) {
       self->state.is_look_due = false;
