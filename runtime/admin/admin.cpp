@@ -37,6 +37,8 @@ namespace {
 
 /// Each name server remembers missing brokers by itself. Those that do not answer are passed over.
 missing_broker forget_everywhere(const cluster_questions& cluster, const broker_name& name) {
+  // First, so that a command that the controllers refuse changes nothing, and can be repeated.
+  const auto last = administration::forget_at_controllers(cluster, name);
   std::optional<missing_broker> forgotten;
   const auto& core = cluster.core();
   for (const auto& address : core.config().namesrv_addr) {
@@ -64,7 +66,7 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
     const auto after = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
     if (!after && code_of(after.error()) != errc::request_timeout) refuse(after.error());
   }
-  if (const auto last = administration::forget_at_controllers(cluster, name); last && !forgotten) {
+  if (last && !forgotten) {
     forgotten.emplace();
     forgotten->broker = name;
     forgotten->address = *last;

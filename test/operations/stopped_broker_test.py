@@ -40,8 +40,14 @@ def test_forget_waits_for_an_election_and_fails_without_a_majority():
         cluster.controllers[cluster.leading_controller()].kill()
         cluster.cafmq("cluster forget broker-b")
         assert wait_for(remembered, "a leading controller") == {"broker-a", "broker-c"}
-        cluster.controllers[cluster.leading_controller()].kill()
+        leader = cluster.controllers[cluster.leading_controller()]
+        leader.kill()
         assert "a majority of the 3 controllers must run" in cluster.run("cluster forget broker-c", code=3).stderr
+        assert "missing broker broker-c" not in cluster.name_server.log(), "the refused command has changed the name server"
+        leader.start()
+        cluster.cafmq("cluster forget broker-c")
+        assert wait_for(remembered, "a leading controller") == {"broker-a"}
+        wait_for(lambda: "missing broker broker-c" in cluster.name_server.log(), "the name server forgets broker-c")
 
 
 def test_each_change_names_a_stopped_broker_after_name_server_and_controllers_restart():

@@ -86,8 +86,8 @@ void add_cluster_commands(CLI::App& app, action& chosen) {
   add_cluster_show_command(*cluster, chosen);
   auto options = std::make_shared<broker_options>();
 
-  auto* forget =
-    cluster->add_subcommand("forget", "Forget a missing or drained broker that will not come back");
+  auto* forget = cluster->add_subcommand(
+    "forget", "Forget the missing, stopped or drained replicas of a broker name");
   forget->add_option("BROKER", options->broker, "The broker name")->required();
   add_client_options(*forget, *options);
   forget->callback([&chosen, options] { chosen = [options] { return forget_broker(*options); }; });
