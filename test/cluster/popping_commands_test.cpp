@@ -1,5 +1,6 @@
 // Workers that share messages, and programs that answer questions, as commands.
 
+#include <algorithm>
 #include <doctest/doctest.h>
 #include <fstream>
 #include <string>
@@ -53,6 +54,23 @@ TEST_CASE("consume --pop --count: it takes no message beyond the count") {
       CHECK(one.at("reconsumeTimes") == 0);
     }
   }
+}
+
+TEST_CASE("consume --pop: a mistyped topic is reported once, while the command runs") {
+  cluster nodes;
+  nodes.start_name_server("ns");
+  nodes.start_broker("broker-a");
+  auto consumer = nodes.consumer("jbos", "workers", {"--pop", "--parallel", "2", "--exec", "true"});
+  const auto reports = [&] {
+    return std::ranges::count_if(lines_of(nodes.log_of("consumers")), [](const std::string& line) {
+      return line.find("topic jbos") != std::string::npos;
+    });
+  };
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{20};
+  while (reports() == 0 && std::chrono::steady_clock::now() < deadline)
+    REQUIRE_FALSE(consumer.wait(std::chrono::milliseconds{50}));
+  CHECK_FALSE(consumer.wait(std::chrono::milliseconds{1'500}));
+  CHECK(reports() == 1);
 }
 
 TEST_CASE("request: a command answers, and nobody does") {

@@ -11,6 +11,7 @@
 #include <span>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 #include <vector>
 
 #include "messages/errors.hpp"
@@ -257,13 +258,26 @@ consume_outcome handle(const consume_options& options, printer& out,
   return options.exec.empty() ? out.take(batch) : out.execute(batch.front());
 }
 
+/// Prints a problem once for as long as it lasts. Any thread may use it.
+class problem_output {
+public:
+  /// An empty sentence means that the problem has ended.
+  void show(const std::string& problem) {
+    const std::lock_guard lock{mutex_};
+    if (std::exchange(last_, problem) != problem && !problem.empty()) say(problem);
+  }
+
+private:
+  std::mutex mutex_;
+  std::string last_;
+};
+
 /// Waits for the end; then says why nothing came, if it knows.
 template <class Consumer>
 void await_end_of(const Consumer& consumer, const consume_options& options, const printer& out,
-                  stop_signal& stop) {
+                  stop_signal& stop, problem_output& problems) {
   await_end(options, out, stop);
-  if (!stop.requested() && !out.closed() && !out.satisfied())
-    if (const auto problem = consumer.problem(); !problem.empty()) say(problem);
+  if (!stop.requested() && !out.closed() && !out.satisfied()) problems.show(consumer.problem());
 }
 
 void push(const client& shared, const consumer_config& config, const consume_options& options,
@@ -274,19 +288,21 @@ void push(const client& shared, const consumer_config& config, const consume_opt
     [&](std::span<const received_message> batch) { return handle(options, out, batch); });
   if (auto started = consumer.start(); !started)
     throw command_failed(exit_code::failed, started.sentence());
-  await_end_of(consumer, options, out, stop);
+  problem_output problems;
+  await_end_of(consumer, options, out, stop, problems);
   consumer.close();
 }
 
 /// Takes messages, and says of each what became of it, until `is_over`.
 void pop_until(simple_consumer& consumer, const consume_options& options, printer& out,
-               const std::atomic<bool>& is_over) {
+               problem_output& problems, const std::atomic<bool>& is_over) {
   constexpr std::chrono::seconds wait{1};
   const auto invisible = std::chrono::duration_cast<std::chrono::milliseconds>(
     std::chrono::duration<double>{options.invisible_seconds});
   for (auto count = out.next_batch_size(); !is_over && count > 0; count = out.next_batch_size()) {
     const auto batch = consumer.receive(count, invisible, wait);
-    if (!batch || batch->empty()) continue; // the end says why
+    if (!is_over) problems.show(batch ? "" : batch.sentence());
+    if (!batch || batch->empty()) continue;
     const std::vector<received_message> messages{batch->begin(), batch->end()};
     const auto outcome = handle(options, out, messages);
     if (outcome.status == consume_status::success) {
@@ -308,10 +324,11 @@ void pop(const client& shared, const consumer_config& config, const consume_opti
     shared, {.consumer_group = options.group, .from = config.from, .orderly = options.orderly}};
   subscribe(consumer, options);
   std::atomic<bool> is_over{false};
+  problem_output problems;
   std::vector<std::thread> workers;
   for (int i = 0; i < options.parallel; ++i)
-    workers.emplace_back([&] { pop_until(consumer, options, out, is_over); });
-  await_end_of(consumer, options, out, stop);
+    workers.emplace_back([&] { pop_until(consumer, options, out, problems, is_over); });
+  await_end_of(consumer, options, out, stop, problems);
   is_over = true;
   for (auto& worker : workers)
     worker.join();
