@@ -118,6 +118,8 @@ class Cluster:
 
     def _start_node(self):
         self._start("containerd", f"--config={self.work}/containerd.toml")
+        # The kubelet exits if the runtime does not respond yet.
+        subprocess.run(["ctr", f"--connect-timeout={START_SECONDS}s", "version"], check=True, stdout=subprocess.DEVNULL)
         self._start("kubelet", f"--kubeconfig={self.work}/kubeconfig", f"--config={self.work}/kubelet",
                     f"--root-dir={self.work}/pods", f"--node-ip={NODE}", "--hostname-override=node")
         self._start("kube-proxy", f"--kubeconfig={self.work}/kubeconfig", "--hostname-override=node", f"--cluster-cidr={PODS}",
