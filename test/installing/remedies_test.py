@@ -522,6 +522,8 @@ def test_a_second_broker_name(site):
     site.recovers()
     site.topic("spread", 1)
     site.consume("spread", 1)
+    with site.consumer("spread"):  # the first consumer may have ended before it joined the group on broker-a
+        wait_for(lambda: "broker-a" in site.cafmq("group show spread"), "broker-a knows the group")
     site.signal(signal.SIGSTOP, *THREE, node="broker-b")
     assert "lag unknown" in site.cafmq("group list", code=None)
     site.names("unresponsive", "broker-b")
