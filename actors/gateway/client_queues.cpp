@@ -96,12 +96,16 @@ position_origin client_queues::note_origin(const group_name& group, const local_
   if (const auto last = pulled_.find(place);
       from.value > 0 && last != pulled_.end() && last->second.first == from) {
     const auto earlier = unchecked_.find(place);
-    return earlier == unchecked_.end() ? position_origin::checked : earlier->second;
+    if (earlier == unchecked_.end()) return position_origin::checked;
+    const auto [origin, began] = earlier->second;
+    return origin == position_origin::start && from != began ? position_origin::checked : origin;
   }
   const auto offered = offered_.find(queue);
   const bool is_start = from.value <= 0 || has_fetched(group, {queue, from})
                         || (offered != offered_.end() && offered->second == from);
-  return unchecked_[place] = is_start ? position_origin::start : position_origin::carried;
+  const auto origin = is_start ? position_origin::start : position_origin::carried;
+  unchecked_[place] = {origin, from};
+  return origin;
 }
 
 bool client_queues::resumes(const group_name& group, const queue_position& from, bool is_offered) {
@@ -114,7 +118,7 @@ bool client_queues::resumes(const group_name& group, const queue_position& from,
 queue_position client_queues::with_generation(const group_name& group,
                                               queue_position committed) const {
   const auto unchecked = unchecked_.find({group, committed.queue});
-  if (unchecked != unchecked_.end() && unchecked->second == position_origin::carried)
+  if (unchecked != unchecked_.end() && unchecked->second.first == position_origin::carried)
     return committed;
   if (const auto last = pulled_.find({group, committed.queue}); last != pulled_.end())
     committed.history.topic_created = last->second.second.topic_created;

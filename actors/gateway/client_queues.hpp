@@ -93,8 +93,9 @@ public:
     const auto fetched = fetched_.find({group, from.queue});
     return fetched != fetched_.end() && fetched->second == from.offset;
   }
-  /// The client pulls from there. The result holds for later pulls too, until `granted`. It is
-  /// `checked`, `start` or `carried`; `has_fetched` and `resumes` refine the last two.
+  /// The client pulls from there. The result is `checked`, `start` or `carried`; `has_fetched` and
+  /// `resumes` refine the last two. Until `granted`, `carried` holds for later pulls too, and
+  /// `start` for those from the same offset: a group stores a start as its progress.
   position_origin note_origin(const group_name& group, const local_queue& queue, queue_offset from);
   /// The client pulls from there. False from the first pull on that begins at a place that it was
   /// told. `is_offered`: by any session, because a client may ask on the VIP channel.
@@ -114,7 +115,7 @@ private:
   std::map<group_queue, queue_offset> moved_;
   std::map<group_queue, std::pair<queue_offset, queue_history>> pulled_;
   std::map<local_queue, queue_offset> offered_;
-  std::map<group_queue, position_origin> unchecked_;
+  std::map<group_queue, std::pair<position_origin, queue_offset>> unchecked_;
   std::map<group_queue, queue_offset> fetched_;
   std::set<group_queue> rewound_;
   std::set<group_queue> located_;

@@ -92,6 +92,21 @@ TEST_CASE("client_queues: a position is carried unless this session has told it 
   CHECK(queues.note_origin(billing, second, {4}) == carried);
 }
 
+TEST_CASE("client_queues: a position is no start once the client has pulled messages from it") {
+  client_queues queues;
+  using enum position_origin;
+  CHECK(queues.note_origin(billing, first, {0}) == start);
+  queues.pulled(billing, {first, {7}, {1'000, 3}});
+  CHECK(queues.note_origin(billing, first, {7}) == checked);
+
+  queues.offer({second, {4}});
+  CHECK(queues.note_origin(billing, second, {4}) == start);
+  queues.pulled(billing, {second, {4}, {1'000, 3}});
+  CHECK(queues.note_origin(billing, second, {4}) == start);
+  queues.pulled(billing, {second, {9}, {1'000, 3}});
+  CHECK(queues.note_origin(billing, second, {9}) == checked);
+}
+
 TEST_CASE("client_queues: a client that has begun at an offered place resumes nothing") {
   client_queues queues;
   CHECK(queues.resumes(billing, {first, {4}}, false));
