@@ -9,13 +9,14 @@ import subprocess
 import sys
 import tempfile
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, ClassVar
 
 from harness.commands import PROGRAM, ROOT, Json, json_lines, run
 from harness.node import Node
 from harness.ports import free_port
+from harness.process import Child
 from harness.waiting import wait_for
 
 SECRET = "secret"  # the usual password
@@ -28,7 +29,7 @@ class Cluster(contextlib.ExitStack):
     `seconds` limits each start, stop, command and wait."""
 
     active: ClassVar[list["Cluster"]] = []  # for the report of a failed test
-    keep_in: ClassVar[Path | None] = None  # pytest --logs
+    keep_in: Path | None = None  # it gets a copy of the folder; pytest --logs
     not_kept: ClassVar[tuple[str, ...]] = ("index", "consumequeue", "commitlog", "disk*", "nodes")
 
     def __init__(self, *, program: Path | str = PROGRAM, environment: Mapping[str, str] | None = None, seconds: float = 60,
@@ -39,6 +40,7 @@ class Cluster(contextlib.ExitStack):
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-test-", dir=parent)))
         self.security = self.folder / "nodes/security"
         self.nodes: dict[str, Node] = {}
+        self.children: list[Child] = []
         self.address = ""  # of the name servers; commands get it with -n
         self.ports: dict[int, int] = defaultdict(free_port)  # what stands for each port of the shipped settings
         self.active.append(self)
@@ -72,10 +74,10 @@ class Cluster(contextlib.ExitStack):
         self.address = self.address or node.ready.get("nameServer", "")
         return node
 
-    def standalone(self) -> Node:
-        """Starts `cafmq standalone` on free ports."""
-        ports = [f"--set={role}.listenPort=0" for role in ("namesrv", "broker", "console")]
-        return self.start("node", arguments=["standalone", "--data", self.folder / "store", "--json", *ports])
+    def standalone(self, *settings: str, **options: Any) -> Node:
+        """Starts `cafmq standalone` on free ports. A setting is KEY=VALUE."""
+        sets = [f"--set={one}" for one in (*(f"{role}.listenPort=0" for role in ("namesrv", "broker", "console")), *settings)]
+        return self.start("node", arguments=["standalone", "--data", self.folder / "store", "--json", *sets], **options)
 
     def shipped_settings(self, name: str) -> Json:
         """A file of config/defaults, such as auto-failover/broker-a-1, on free ports and without its console."""
@@ -93,6 +95,13 @@ class Cluster(contextlib.ExitStack):
                           for stream, suffix in (("stdout", "out"), ("stderr", "log")) if stream not in options}
             return self.adopt(subprocess.Popen([str(word) for word in command], **usual | options))
 
+    def start_child(self, command: Sequence[object], **options: Any) -> Child:
+        """Starts a program whose output is read as it comes. `options` are those of Child."""
+        usual: Json = {"cwd": self.folder, "env": self.environment}
+        self.children.append(child := Child(command, **usual | options))
+        self.callback(child.kill)
+        return child
+
     def adopt(self, process: subprocess.Popen[Any]) -> subprocess.Popen[Any]:
         """The process ends with the cluster."""
         self.callback(process.wait)
@@ -101,13 +110,15 @@ class Cluster(contextlib.ExitStack):
 
     # -- commands
 
+    def command_line(self, line: str, *words: object) -> list[str]:
+        """The command line of cafmq for this cluster. `line` is split at blanks, and `words` are not."""
+        arguments = [str(word) for word in (self.program, *line.split(), *words)]
+        return [*arguments, "-n", self.address] if self.address and "-n" not in arguments else arguments
+
     def run(self, line: str, *words: object, **options: Any) -> subprocess.CompletedProcess[str]:
-        """Runs cafmq. `line` is split at blanks, and `words` are not. `options` are those of commands.run."""
-        arguments = [*line.split(), *words]
-        if self.address and "-n" not in arguments:
-            arguments += ["-n", self.address]
+        """Runs `command_line`. `options` are those of commands.run."""
         usual: Json = {"cwd": self.folder, "env": self.environment, "seconds": self.seconds}
-        return run(self.program, *arguments, **usual | options)
+        return run(*self.command_line(line, *words), **usual | options)
 
     def cafmq(self, line: str, *words: object, **options: Any) -> str:
         """The output of `run`."""

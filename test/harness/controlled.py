@@ -1,12 +1,12 @@
 """A name server, three controllers and replicated brokers, each a process on loopback."""
 
-from harness.cluster import Cluster
 from harness.commands import PROGRAM, bare_environment
+from harness.loopback import LoopbackCluster
 from harness.ports import LOOPBACK, free_port
 from harness.waiting import wait_for
 
 
-class ControlledCluster(Cluster):
+class ControlledCluster(LoopbackCluster):
     def __init__(self, program=PROGRAM):
         super().__init__(program=program, environment=bare_environment())
         self.controllers = {}  # by address
@@ -14,27 +14,22 @@ class ControlledCluster(Cluster):
 
     def boot(self):
         """Afterwards it lacks only brokers."""
-        self.name_server = self.start("names", {"namesrv": {"listenPort": free_port(), "bindAddress": LOOPBACK}})
+        self.name_server = self.add_name_server().start()
         self.start_controllers([f"{LOOPBACK}:{free_port()}" for _ in range(3)])
 
     def start_controller(self, address, number, **settings):
-        name = f"controller-{address.split(':')[1]}"
-        self.controllers[address] = self.start(name, {"controller": {
-            "listenPort": int(address.split(":")[1]), "bindAddress": LOOPBACK, "controllerId": number,
-            "controllerStorePath": str(self.folder / name), **settings}})
+        self.controllers[address] = self.add_controller(f"controller-{address.split(':')[1]}", address, number, **settings).start()
 
     def start_controllers(self, addresses):
         for number, address in enumerate(addresses, 1):
             self.start_controller(address, number, controllerPeers=addresses)
 
     def add_broker(self, name):
-        self.brokers[name] = {number: self.start(f"{name}-{number}", {
-            "broker": {"brokerName": name, "brokerId": number, "brokerRole": "SYNC_MASTER", "listenPort": free_port(),
-                       "brokerIP1": LOOPBACK, "bindAddress": LOOPBACK, "namesrvAddr": self.address,
-                       "controllerAddr": list(self.controllers), "flushConsumerOffsetInterval": 500},
-            "store": {"storePathRootDir": str(self.folder / f"{name}-{number}"), "mappedFileSizeCommitLog": 1 << 24,
-                      "maxHashSlotNum": 5000, "maxIndexNum": 20000, "cleanResourceInterval": 500,
-                      "messageDelayLevel": "1s 1s 2s 2s"}}) for number in (1, 2)}
+        store = {"mappedFileSizeCommitLog": 1 << 24, "maxHashSlotNum": 5000, "maxIndexNum": 20000, "cleanResourceInterval": 500,
+                 "messageDelayLevel": "1s 1s 2s 2s"}
+        self.brokers[name] = {number: self.add_replica(
+            f"{name}-{number}", store, brokerName=name, brokerId=number, brokerRole="SYNC_MASTER", controllerAddr=list(self.controllers),
+            flushConsumerOffsetInterval=500).start() for number in (1, 2)}
         self.replicas(name)
 
     def replicas(self, name):

@@ -2,12 +2,14 @@
 
 import os
 import socket
+import threading
 
 import pytest
-from harness import namespaces
+from harness import namespaces, remoting
 from harness.cluster import Cluster
 from harness.commands import bare_environment, run
 from harness.ports import accepts, free_port
+from harness.process import Child
 from harness.waiting import poll, wait_for
 
 READY = """echo '{"event":"ready","nameServer":"'$CAFMQ_TEST_CORES'"}'; exec sleep 600"""
@@ -57,10 +59,56 @@ def test_a_stop_must_be_clean(cluster):
 def test_a_failure_ends_all_processes_and_shows_the_logs(capsys):
     with pytest.raises(KeyError), Cluster() as cluster:
         node, client = start(cluster, READY), cluster.spawn("sleep", 600)
+        child = cluster.start_child(["sleep", 600])
         node.pause()
         raise KeyError
-    assert not node.running() and client.poll() is not None and not cluster.folder.exists()
+    assert not node.running() and not child.running() and client.poll() is not None and not cluster.folder.exists()
     assert '"event":"ready"' in capsys.readouterr().err
+
+
+def test_all_lines_of_a_child_have_arrived_after_its_exit():
+    heard = []
+    child = Child(["sh", "-c", "seq 1000; echo last >&2; exit 3"], on_line=lambda _, line: heard.append(line))
+    assert child.wait(60) == 3
+    assert len(heard) == 1001 and child.tail(2) == "1000\nlast"
+
+
+def test_a_child_that_does_not_exit_is_killed():
+    child = Child(["sleep", 600])
+    with pytest.raises(AssertionError, match="has not exited"):
+        child.wait(0.05)
+    assert not child.running()
+
+
+def test_a_wait_fails_with_the_last_lines_of_a_process_that_has_exited():
+    child = Child(["sh", "-c", "echo alas; exit 3"])
+    with pytest.raises(AssertionError, match="the port: sh exited with 3:\nalas"):
+        child.wait_for(list, "the port", 600)
+    assert child.wait_for(lambda: 7, "what is true already") == 7
+
+
+def test_a_signature_covers_the_values_in_the_order_of_their_keys_and_the_body():
+    # RFC 2202, test case 2 of HMAC-SHA1.
+    fields = remoting.signed({"b": "want ", "a": "do ya "}, b"for nothing?", ("what ", "Jefe"))
+    assert fields["Signature"] == "7/zfauXrL6LSdBbV8YTfnCWafHk="
+
+
+def test_a_connection_repeats_only_busy_requests_and_reports_refusals_and_its_end():
+    def serve():
+        with server.accept()[0] as line, line.makefile("rb") as reader:
+            for code in (remoting.SYSTEM_BUSY, remoting.SUCCESS, 17):
+                opaque = remoting.read_frame(reader)[0]["opaque"]
+                response = remoting.frame(code, opaque=opaque, answered=code).replace(b'"flag":0', b'"flag":1')
+                line.sendall(remoting.frame(40, opaque=opaque) + response)  # the first is a request of the server
+            remoting.read_frame(reader)
+
+    with socket.create_server(("127.0.0.1", 0)) as server, remoting.Connection(server.getsockname()[1]) as connection:
+        threading.Thread(target=serve, daemon=True).start()
+        assert connection.run([remoting.request(10)], attempts=2) == [{"answered": "0"}]
+        with pytest.raises(AssertionError, match="request 10 .*'code': 17"):
+            connection.run([remoting.request(10)], attempts=2)
+        with pytest.raises(ConnectionError):
+            connection.must(remoting.request(10))
 
 
 @pytest.mark.single_loop

@@ -34,7 +34,7 @@ def free_port(neighbours: Sequence[int] = ()) -> int:
     raise OSError("no free port found")
 
 
-def accepts(port):
+def accepts(port: int) -> bool:
     """Whether somebody listens on `port`."""
     with socket.socket() as probe:
         probe.settimeout(0.5)

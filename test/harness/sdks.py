@@ -1,5 +1,6 @@
 """Apache RocketMQ's clients and servers. Each is downloaded once, into the folder that CACHE names."""
 
+import hashlib
 import os
 import sys
 import tempfile
@@ -13,7 +14,7 @@ JAVA = ["java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # th
 DOWNLOAD_SECONDS = 1800
 
 
-def _cached(folder: Path, download: Callable[[Path], object]) -> Path:
+def cached(folder: Path, download: Callable[[Path], object]) -> Path:
     """An interrupted download leaves no folder."""
     if not folder.is_dir():
         folder.parent.mkdir(parents=True, exist_ok=True)
@@ -30,7 +31,18 @@ def _maven(to: Path, *words: object) -> None:
 
 def project_jars(name: str, pom: Path, *options: str) -> Path:
     """The folder with the dependencies of a Maven project."""
-    return _cached(CACHE / name / "lib", lambda to: _maven(to, "-f", pom, *options, "dependency:copy-dependencies"))
+    return cached(CACHE / name / "lib", lambda to: _maven(to, "-f", pom, *options, "dependency:copy-dependencies"))
+
+
+def dependency_jars(group: str, version: str, *artifacts: str) -> Path:
+    """The folder with these artifacts, and all that they need to run."""
+    needs = "".join(f"<dependency><groupId>{group}</groupId><artifactId>{one}</artifactId><version>{version}</version></dependency>"
+                    for one in artifacts)
+    with tempfile.TemporaryDirectory() as folder:
+        pom = Path(folder, "pom.xml")
+        pom.write_text("<project><modelVersion>4.0.0</modelVersion><groupId>cafmq</groupId><artifactId>jars</artifactId>"
+                       f"<version>1</version><dependencies>{needs}</dependencies></project>")
+        return project_jars(f"{'+'.join(artifacts)}-{version}", pom, "-DincludeScope=runtime")
 
 
 def artifact_jars(name: str, *artifacts: str) -> Path:
@@ -58,8 +70,13 @@ def apache_jars(role: str = "broker") -> Path:
 
 def python_packages(name: str, *requirements: str) -> Path:
     """A folder for PYTHONPATH."""
-    return _cached(CACHE / name, lambda to: run(sys.executable, "-m", "pip", "install", "--quiet", "--target", to, *requirements,
-                                                seconds=DOWNLOAD_SECONDS))
+    return cached(CACHE / name, lambda to: run(sys.executable, "-m", "pip", "install", "--quiet", "--target", to, *requirements,
+                                               seconds=DOWNLOAD_SECONDS))
+
+
+def go_install(folder: Path, module: str) -> Path:
+    """Builds the program of PATH@VERSION into `folder`, which must not exist."""
+    return cached(folder, lambda to: run("go", "install", module, env=os.environ | {"GOBIN": str(to)}, seconds=DOWNLOAD_SECONDS))
 
 
 def grpc_python() -> Path:
@@ -76,3 +93,10 @@ def compile_java(folder: Path, jars: Path, *sources: Path) -> list[str]:
             target.parent.mkdir(parents=True, exist_ok=True)
             file.replace(target)
     return [f"-Duser.home={folder}", "-cp", f"{folder}/classes:{jars}/*"]
+
+
+def compiled_java(source: Path, jars: Path) -> list[str]:
+    """The arguments of `java` that run a program of one file. Each version of the file is compiled once."""
+    digest = hashlib.sha256(source.read_bytes() + bytes(jars)).hexdigest()[:16]
+    folder = cached(CACHE / "classes" / digest, lambda to: compile_java(to, jars, source))
+    return ["-cp", f"{folder}/classes:{jars}/*", source.stem]

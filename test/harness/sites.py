@@ -12,6 +12,7 @@ import time
 
 from harness.cluster import SECRET, Cluster
 from harness.commands import PROGRAM, call, expect
+from harness.node import relocated
 from harness.waiting import wait_for
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -77,8 +78,7 @@ class Sites(Cluster):
     def _install(self, host):
         """The machines of a site share a namespace and all share a file system, so each gets its own address and folders."""
         for file in (self.folder / "nodes" / host).glob("*.json"):
-            text = file.read_text().replace("/etc/cafmq", str(file.parent)).replace("/var/lib/cafmq", str(self.folder / "disks" / host))
-            settings = json.loads(text.replace("0.0.0.0", host))
+            settings = json.loads(relocated(file, self.folder / "disks" / host).replace("0.0.0.0", host))
             settings.get("store", {}).update({"maxHashSlotNum": 10_000, "maxIndexNum": 1_000_000})
             file.write_text(json.dumps(settings))
 
