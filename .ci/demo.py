@@ -5,14 +5,13 @@ import json
 import os
 import pathlib
 import re
-import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
 
-from harness.waiting import poll
+from harness.cluster import Cluster
+from harness.waiting import wait_for
 
 TOPIC = "licence"
 WORKERS = ["worker-1", "worker-2", "worker-3"]
@@ -24,32 +23,19 @@ TAGS = [r"blank=^\s*$", r"title=^ {4,}\S", r"section=^ *[0-9]+\. ", "text=."]
 
 
 class Demo:
-    def __init__(self, program, file):
-        self.program = program
+    def __init__(self, cluster, file):
+        self.cluster = cluster
         self.file = pathlib.Path(file)
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="cafmq-demo-"))
+        self.directory = cluster.folder
         self.processes = {}
         self.outputs = {}
-        self.name_server = None
         self.on_terminal = sys.stderr.isatty()
 
     # --- processes -----------------------------------------------------------------------------------------------
 
     def start(self, name, *words):
-        out = self.directory / f"{name}.out"
-        log = self.directory / f"{name}.log"
-        with open(out, "wb") as stdout, open(log, "wb") as stderr:
-            process = subprocess.Popen([self.program, *words], stdout=stdout, stderr=stderr, stdin=subprocess.DEVNULL)
-        self.processes[name] = process
-        self.outputs[name] = Output(out)
-        return process
-
-    def ask(self, *words):
-        done = subprocess.run([self.program, *words, "-n", self.name_server, "--json"], capture_output=True, text=True,
-                              timeout=LONG_SECONDS)
-        if done.returncode not in (0, 3):
-            raise Failed(f"cafmq {' '.join(words)} ended with {done.returncode}: {done.stderr.strip()}")
-        return [json.loads(line) for line in done.stdout.splitlines()]
+        self.processes[name] = self.cluster.spawn(*self.cluster.command_line(*words), name=name)
+        self.outputs[name] = Output(self.directory / f"{name}.out")
 
     def wait(self, what, is_so, seconds=SHORT_SECONDS, alive=()):
         """Until is_so() is true; it is asked again at least every 20 ms. Fails when the time is over or a process ended."""
@@ -57,41 +43,23 @@ class Demo:
             answer = is_so()
             for name in alive:
                 if not answer and self.processes[name].poll() is not None:
-                    raise Failed(f"{name} ended with {self.processes[name].returncode}: {self.log_of(name)}")
+                    raise AssertionError(f"{name} ended with {self.processes[name].returncode}: {self.log_of(name)}")
             return answer
 
-        if answer := poll(checked, seconds, 0.02):
-            return answer
-        raise Failed(f"{what}: not within {seconds} s; see {self.directory}")
+        return wait_for(checked, what, seconds, 0.02)
 
     def log_of(self, name):
         return (self.directory / f"{name}.log").read_text(errors="replace").strip()[-2000:]
-
-    def stop(self, name):
-        process = self.processes[name]
-        if process.poll() is None:
-            process.send_signal(signal.SIGTERM)
-            try:
-                process.wait(SHORT_SECONDS)
-            except subprocess.TimeoutExpired as late:
-                raise Failed(f"{name} did not stop within {SHORT_SECONDS} s") from late
-        return process.returncode
-
-    def kill_all(self):
-        for process in self.processes.values():
-            if process.poll() is None:
-                process.kill()
-                process.wait()
 
     # --- the story -----------------------------------------------------------------------------------------------
 
     def run(self):
         lines = [line for line in re.split(rb"(?<=\n)", self.file.read_bytes()) if line]
         if not lines:
-            raise Failed(f"{self.file} is empty")
+            raise AssertionError(f"{self.file} is empty")
         say(f"a node with name server and broker, store in {self.directory}/store")
-        self.start_node()
-        self.ask("topic", "create", TOPIC, "--queues", "4")
+        node = self.cluster.standalone()
+        self.cluster.run(f"topic create {TOPIC} --queues 4")
         say("three workers share the group workers; one reader broadcasts")
         self.start_consumers()
         before = self.owners()
@@ -99,33 +67,24 @@ class Demo:
         moved_after, sent_after = self.send_and_kill(len(lines))
         after = self.owners()
         self.await_consumed(len(lines))
-        for name in [*WORKERS, READER]:
-            if name != VICTIM:
-                self.stop(name)
-        node_exit = self.stop("node")
-        if node_exit != 0:
-            raise Failed(f"the node stopped with {node_exit}: {self.log_of('node')}")
+        for process in self.processes.values():
+            process.terminate()
+            process.wait(SHORT_SECONDS)
+        node.stop(SHORT_SECONDS)
         self.report(len(lines), before, after, moved_after, sent_after)
         self.compare(lines)
 
-    def start_node(self):
-        self.start("node", "standalone", "--data", str(self.directory / "store"), "--set", "namesrv.listenPort=0", "--set",
-                   "broker.listenPort=0", "--json")
-        ready = self.wait("the node serves", lambda: self.outputs["node"].records(), alive=["node"])[0]
-        self.name_server = ready["nameServer"]
-
     def start_consumers(self):
         for name in WORKERS:
-            self.start(name, "consume", TOPIC, "--group", "workers", "--from", "first", "--json", "-n", self.name_server, "--set",
-                       f"instanceName={name}")
-        self.start(READER, "consume", TOPIC, "--group", "readers", "--mode", "broadcasting", "--from", "first", "--json", "-n",
-                   self.name_server, "--set", f"instanceName={READER}", "--set", f"offsetStoreDir={self.directory}/offsets")
+            self.start(name, "consume", TOPIC, "--group", "workers", "--from", "first", "--json", "--set", f"instanceName={name}")
+        self.start(READER, "consume", TOPIC, "--group", "readers", "--mode", "broadcasting", "--from", "first", "--json",
+                   "--set", f"instanceName={READER}", "--set", f"offsetStoreDir={self.directory}/offsets")
         self.wait("each worker has a queue", lambda: len(set(self.owners().values()) & set(WORKERS)) == len(WORKERS),
                   alive=[*WORKERS, READER])
 
     def owners(self):
         """Which worker consumes each queue; None while nobody does."""
-        described = self.ask("group", "show", "workers")
+        described = self.cluster.ask("group show workers", code=(0, 3))
         found = {}
         for queue in described[0]["queues"] if described else []:
             if queue["topic"] == TOPIC:
@@ -136,7 +95,7 @@ class Demo:
         rules = [word for rule in TAGS for word in ("--tag-if", rule)]
         begin = time.monotonic()
         self.start("producer", "produce", TOPIC, "--file", str(self.file), "--keep-line-ends", "--key-line-numbers", *rules, "--mode",
-                   "async", "--rate", str(max(total / SEND_SECONDS, 50)), "--json", "-n", self.name_server)
+                   "async", "--rate", str(max(total / SEND_SECONDS, 50)), "--json")
         self.wait("half of the lines are stored", lambda: self.progress(total) >= total / 2, LONG_SECONDS)
         self.processes[VICTIM].kill()
         self.processes[VICTIM].wait()
@@ -148,7 +107,7 @@ class Demo:
                   LONG_SECONDS)
         failed = [receipt for receipt in self.outputs["producer"].records() if receipt["status"] != "SEND_OK"]
         if failed or self.processes["producer"].returncode != 0:
-            raise Failed(f"{len(failed)} lines were not stored: {self.log_of('producer')}")
+            raise AssertionError(f"{len(failed)} lines were not stored: {self.log_of('producer')}")
         return moved_after, time.monotonic() - begin
 
     def progress(self, total):
@@ -198,7 +157,7 @@ class Demo:
             rebuilt = self.directory / f"rebuilt-by-{group}"
             rebuilt.write_bytes(b"".join(by_number[number] for number in sorted(by_number)))
             if subprocess.run(["cmp", str(self.file), str(rebuilt)], check=False).returncode != 0:
-                raise Failed(f"{rebuilt} differs from {self.file}")
+                raise AssertionError(f"{rebuilt} differs from {self.file}")
             again = received - len(lines)
             print(f"the file rebuilt by {group} is identical" + (f" ({again:,} lines came twice, after the kill)" if again else ""))
 
@@ -221,10 +180,6 @@ class Output:
         return self._records
 
 
-class Failed(Exception):
-    pass
-
-
 def body_of(message):
     if "bodyBase64" in message:
         return base64.b64decode(message["bodyBase64"])
@@ -245,16 +200,13 @@ def say(sentence):
 
 
 def main():
-    demo = Demo(sys.argv[1], sys.argv[2])
-    try:
-        demo.run()
-    except Failed as problem:
-        demo.kill_all()
-        print(f"demo: {problem}", file=sys.stderr)
-        return 1
-    finally:
-        demo.kill_all()
-    shutil.rmtree(demo.directory)
+    with Cluster(program=os.path.abspath(sys.argv[1]), seconds=LONG_SECONDS) as cluster:
+        try:
+            Demo(cluster, os.path.abspath(sys.argv[2])).run()
+        except (AssertionError, subprocess.TimeoutExpired) as problem:
+            cluster.keep_in = pathlib.Path(tempfile.mkdtemp(prefix="cafmq-demo-"))
+            print(f"demo: {problem}; see {cluster.keep_in}", file=sys.stderr)
+            return 1
     return 0
 
 

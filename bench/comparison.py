@@ -2,7 +2,7 @@
 
 from cases import HIGHER
 from lib import figures
-from lib.processes import BenchError
+from lib.processes import FAILURES
 
 OURS = "ours"
 
@@ -50,7 +50,7 @@ class Comparison:
             result = side.measure(figure.measurement, self._quick, again=round_number + 1 < self.rounds_of(key))
             results.append(result)
             self._say(f"  {figures.show(result['value'])} {result['unit']}")
-        except BenchError as error:
+        except FAILURES as error:
             results.append(None)
             self.failures.append(f"{side.name}, {figure.measurement}: {error}")
             self._say(f"  {error}")

@@ -3,26 +3,26 @@
 # The older modules of bench/ have no type annotations.
 # mypy: allow-untyped-calls
 
-import contextlib
 import dataclasses
 import itertools
 import pathlib
 import sys
-import tempfile
 import time
 from collections.abc import Iterator
 from typing import Any
 
 import stories
 from harness import ports
+from harness.cluster import Cluster
+from harness.process import Child
+from harness.sdks import compiled_java
+from harness.waiting import poll, wait_for
 from lib import figures
-from lib.packages import cache_directory, compiled_java
-from lib.processes import BenchError, Child, wait_until
+from lib.processes import FAILURES, BenchError
 from our_cluster import TOPIC, OurCluster
 from peers import remoting_request, rocketmq, rocketmq_cluster, rocketmq_proxy
 
 PEERS = pathlib.Path(__file__).with_name("peers")
-REMOTING_JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
 # What docs/operating.md tells an operator to wait after a switchover if clients connect directly. Both sides get it.
 ROUTE_POLL_SECONDS = 35
 START_ATTEMPTS = 4
@@ -52,12 +52,11 @@ CASES = [*(Case(event, path, 500, ROUTE_POLL_SECONDS if (event, path) == ("hand-
 
 def client_program(path: str) -> list[str]:
     if path == "grpc":
-        return list(compiled_java(PEERS / "GrpcFailover.java", rocketmq_proxy.jars(*rocketmq_proxy.SDK)))
-    return list(compiled_java(PEERS / "RocketMqStory.java", REMOTING_JARS))
+        return compiled_java(PEERS / "GrpcFailover.java", rocketmq_proxy.jars(*rocketmq_proxy.SDK))
+    return compiled_java(PEERS / "RocketMqStory.java", rocketmq.jars())
 
 
 def prepare() -> None:
-    rocketmq.RocketMq().prepare()  # it fetches the remoting client
     for path in ("direct", "grpc"):
         client_program(path)
 
@@ -65,19 +64,15 @@ def prepare() -> None:
 class Ours(OurCluster):
     def begin(self, path: str) -> str:
         """Starts the cluster, and returns the address that clients get."""
-        self._proxy_port = ports.free_port()
+        proxy_port = ports.free_port()
+        self.settings = {"namesrv": {"proxyListenPort": proxy_port}}
         self.start(stories.CONTROLLED)
         self.settle()
-        return f"{ports.LOOPBACK}:{self._proxy_port}" if path == "proxy" else str(self.name_servers())
-
-    def _run_node(self, name: str, settings: dict[str, Any]) -> None:
-        if "namesrv" in settings:
-            settings["namesrv"]["proxyListenPort"] = self._proxy_port
-        super()._run_node(name, settings)
+        return f"{ports.LOOPBACK}:{proxy_port}" if path == "proxy" else str(self.name_servers())
 
     def _await_in_sync(self) -> None:
-        self._await(lambda line: line.get("duty") == "slave" and line.get("behindBytes") == 0, "the slave")
-        self._await(self._has_all_in_sync, "two replicas in sync")
+        self._await_slave()
+        self._await(self.has_all_in_sync, "two replicas in sync")
 
     def settle(self) -> None:
         """Brings a lost replica back, and is then ready for the next event."""
@@ -87,8 +82,8 @@ class Ours(OurCluster):
 
     def restart(self, is_master: bool) -> None:
         node = next(one for one in "ab" if (one == self._master_node) == is_master)
-        self._nodes[node].stop()
-        self._start_node(node)
+        self.cluster.nodes[node].terminate(15)
+        self.restart_node(node)
         self._await_in_sync()
 
 
@@ -110,11 +105,9 @@ class Apache(rocketmq_cluster.RocketMqCluster):
         if path == "direct":
             return f"{ports.LOOPBACK}:{self._name_server_port}"
         if "proxy" not in self._nodes:
-            self._proxy = rocketmq_proxy.Proxy(pathlib.Path(f"{self._root}/proxy"), f"{ports.LOOPBACK}:{self._name_server_port}",
+            self._proxy = rocketmq_proxy.Proxy(self.cluster, f"{ports.LOOPBACK}:{self._name_server_port}",
                                                ("-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"), enableTopicMessageTypeCheck=False)
             self._nodes["proxy"] = self._proxy.child
-            self._children.append(self._proxy.child)
-            self._proxy.await_ready()
         return f"{ports.LOOPBACK}:{self._proxy.grpc_port if path == 'grpc' else self._proxy.remoting_port}"
 
     def settle(self) -> None:
@@ -122,16 +115,15 @@ class Apache(rocketmq_cluster.RocketMqCluster):
 
     def restart(self, is_master: bool) -> None:
         node = next(one for one in "ab" if (one == self._master_node) == is_master)
-        self._nodes[node].stop()
+        self._nodes[node].terminate()
         self._run_member(node)
         master = self._broker_ports[self._find_master()]
         end = remoting_request.max_offset(master, TOPIC, 0)
-        wait_until(lambda: remoting_request.max_offset(self._broker_ports[node], TOPIC, 0) >= end
-                   and len(self._replicas().get("inSyncReplicas", [])) == 2,
-                   timeout_seconds=rocketmq_cluster.START_SECONDS, what="two replicas in sync", poll_seconds=0.2)
+        wait_for(lambda: remoting_request.max_offset(self._broker_ports[node], TOPIC, 0) >= end
+                 and len(self._replicas().get("inSyncReplicas", [])) == 2, "two replicas in sync", rocketmq_cluster.START_SECONDS, 0.2)
 
 
-def start_client(path: str, home: str, *words: str) -> tuple[Child, Any]:
+def start_client(clients: Cluster, path: str, *words: str) -> tuple[Child, Any]:
     """The process, and the ids of the messages that it has sent or received."""
     heard = stories.Arrivals()
 
@@ -143,25 +135,27 @@ def start_client(path: str, home: str, *words: str) -> tuple[Child, Any]:
             heard.failed += 1
 
     # Without long stack traces, the last lines of a client that has exited say why.
-    return Child(["java", *rocketmq_cluster.SMALL_HEAP, "-XX:MaxJavaStackTraceDepth=1", f"-Duser.home={home}", *client_program(path),
-                  *words], cwd=home, on_line=hear), heard
+    return clients.start_child(["java", *rocketmq_cluster.SMALL_HEAP, "-XX:MaxJavaStackTraceDepth=1", f"-Duser.home={clients.folder}",
+                                *client_program(path), *words], on_line=hear), heard
 
 
-def running_client(clients: contextlib.ExitStack, path: str, home: str, *words: str) -> tuple[Child, Any]:
+def await_message(child: Child, heard: Any) -> None:
+    wait_for(lambda: len(heard) > 0 or not child.running(), "the first message", 120, 0.2)
+
+
+def running_client(clients: Cluster, path: str, *words: str) -> tuple[Child, Any]:
     """Once it has a message. On a busy machine, a cold JVM can miss the 3 s limit of its first request, and then exits."""
     for _ in range(START_ATTEMPTS):
-        child, heard = start_client(path, home, *words)
-        clients.callback(child.kill)
-        wait_until(lambda child=child, heard=heard: len(heard) > 0 or not child.running(), timeout_seconds=120, what="the first message",
-                   poll_seconds=0.2)
+        child, heard = start_client(clients, path, *words)
+        await_message(child, heard)
         if child.running():
             return child, heard
     raise BenchError(f"a client does not start: {child.tail()}")
 
 
-def wait_for(seconds: float, sender: Child) -> None:
+def keep_sending(seconds: float, sender: Child) -> None:
     end = time.monotonic() + seconds
-    wait_until(lambda: time.monotonic() > end, timeout_seconds=seconds + 1, child=sender, what="the producer", poll_seconds=0.2)
+    sender.wait_for(lambda: time.monotonic() > end, "the producer", seconds + 1, 0.2)
 
 
 def await_calm(client: Child, heard: Any) -> None:
@@ -170,7 +164,7 @@ def await_calm(client: Child, heard: Any) -> None:
         now = time.monotonic()
         return bool(now - heard.last() < 0.25 and heard.longest_gap_ms(now - 2) < 250)
 
-    wait_until(is_calm, timeout_seconds=stories.OUTAGE_SECONDS_MAX, child=client, what="a steady flow of messages", poll_seconds=0.2)
+    client.wait_for(is_calm, "a steady flow of messages", stories.OUTAGE_SECONDS_MAX, 0.2)
 
 
 def cause(case: Case, cluster: Ours | Apache, sender: Child) -> None:
@@ -179,36 +173,34 @@ def cause(case: Case, cluster: Ours | Apache, sender: Child) -> None:
         return
     cluster.restart(is_master=False)
     cluster.hand_over()
-    wait_for(ROUTE_POLL_SECONDS if case.path == "direct" else 1, sender)
+    keep_sending(ROUTE_POLL_SECONDS if case.path == "direct" else 1, sender)
     cluster.restart(is_master=True)
 
 
 def play(case: Case, cluster: Ours | Apache, count: int) -> Iterator[dict[str, float]]:
     """The result of each event. The clients and the cluster stay, so each run also covers the return of the lost replica."""
     address = cluster.begin(case.path)
-    with tempfile.TemporaryDirectory(prefix="cafmq-bench-clients-") as home, contextlib.ExitStack() as clients:
-        sender, sent = running_client(clients, case.path, home, "send", address, TOPIC, str(stories.SEND_INTERVAL_MS))
-        reader, read = running_client(clients, case.path, home, "read", address, TOPIC, f"readers_{time.monotonic_ns()}", "0")
-        wait_until(lambda: len(sent.ids() & read.ids()) >= stories.WARM_ACKNOWLEDGEMENTS, timeout_seconds=120, child=reader,
-                   what="the first messages", poll_seconds=0.5)
+    with Cluster() as clients:
+        sender, sent = running_client(clients, case.path, "send", address, TOPIC, str(stories.SEND_INTERVAL_MS))
+        reader, read = running_client(clients, case.path, "read", address, TOPIC, f"readers_{time.monotonic_ns()}", "0")
+        reader.wait_for(lambda: len(sent.ids() & read.ids()) >= stories.WARM_ACKNOWLEDGEMENTS, "the first messages", 120, 0.5)
 
         def calm_down() -> None:
             await_calm(sender, sent)
             await_calm(reader, read)
 
         def await_delivery(wanted: set[str]) -> None:
-            with contextlib.suppress(BenchError):  # what is missing then is reported as lost
-                wait_until(lambda: wanted <= read.ids(), timeout_seconds=DRAIN_SECONDS, what="all messages", poll_seconds=0.5)
+            poll(lambda: wanted <= read.ids(), DRAIN_SECONDS, 0.5)  # what is missing then is reported as lost
 
         backlog = sent.ids()
         calm_down()
-        wait_for(1, sender)
+        keep_sending(1, sender)
         await_delivery(sent.ids() - backlog)  # so the consumer has caught up in each queue
         earlier, failed, repeats = sent.ids(), sent.failed, read.repeats()
         for _ in range(count):
             event = time.monotonic()
             cause(case, cluster, sender)
-            wait_for(case.watch_seconds, sender)
+            keep_sending(case.watch_seconds, sender)
             calm_down()
             cluster.settle()
             calm_down()
@@ -239,7 +231,7 @@ def measure(cases: list[Case], sides: list[tuple[Ours | Apache, int]], kept: Any
                 kept.add(case, cluster.name, run)
                 runs.append(run)
                 print(f"{cluster.name}, {case.key}: { {key: round(value) for key, value in run.items()} }", file=sys.stderr, flush=True)
-        except BenchError as error:
+        except FAILURES as error:
             print(f"{cluster.name}, {case.key}: {error}", file=sys.stderr)
             is_complete = False
             cluster.stop()

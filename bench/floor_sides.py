@@ -9,9 +9,10 @@ import socket
 import ssl
 import struct
 
-from harness import ports
-from lib.packages import cache_directory, require_programs
-from lib.processes import BenchError, run_to_end, wait_until
+from harness import ports, sdks
+from harness.commands import run
+from lib.packages import require_programs
+from lib.processes import BenchError
 from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, Figure, Side, cpu_of, message_count
 
 SOURCE = pathlib.Path(__file__).resolve().parent / "peers/floor.cpp"
@@ -24,26 +25,25 @@ class Floor(Side):
 
     def __init__(self, work: str) -> None:
         super().__init__(work)
-        self._program = cache_directory(f"floor-{hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]}") / "floor"
+        self._program = sdks.CACHE / f"floor-{hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]}" / "floor"
 
     def prepare(self) -> None:
         require_programs({"c++": "g++", "openssl": "openssl"})
         if not self._program.exists():
             self._program.parent.mkdir(parents=True, exist_ok=True)
-            run_to_end(["c++", "-std=c++20", "-O2", str(SOURCE), "-o", str(self._program), "-lssl", "-lcrypto"],
-                       timeout_seconds=START_SECONDS)
+            run("c++", "-std=c++20", "-O2", SOURCE, "-o", self._program, "-lssl", "-lcrypto")
 
     def _start(self, *replica_ports: str) -> str:
-        server = self.spawn([str(self._program), "cert.pem", "key.pem", f"{len(self.servers)}.log", *replica_ports])
+        server = self.cluster.start_child([str(self._program), "cert.pem", "key.pem", f"{len(self.servers)}.log", *replica_ports])
         self.servers.append(server)
-        wait_until(lambda: server.lines and server.lines[0].isdigit(), timeout_seconds=START_SECONDS, child=server, what="floor")
+        server.wait_for(lambda: server.lines and server.lines[0].isdigit(), "floor", START_SECONDS)
         return str(server.lines[0])
 
     def launch(self) -> None:
         self.make_certificate()
         port = int(self._start(*(self._start() for _ in range(REPLICAS - 1))))
         tls = ssl.create_default_context(cafile=self.folder / "cert.pem")
-        self._master = self._cleanup.enter_context(
+        self._master = self.cluster.enter_context(
             tls.wrap_socket(socket.create_connection((ports.LOOPBACK, port), START_SECONDS), server_hostname=ports.LOOPBACK))
 
     def run(self, workload: str, quick: bool) -> Figure:

@@ -8,10 +8,9 @@ import time
 
 import stories
 from lib import figures
-from lib.processes import BenchError, Child
-from our_cluster import START_SECONDS, TOPIC
+from lib.processes import BenchError
+from our_cluster import START_SECONDS, TOPIC, OurCluster
 from ours import CommandLines
-from secured_cluster import SecuredCluster
 
 RATE = 1000
 WARM_UP_SECONDS = 1
@@ -20,33 +19,30 @@ FROZEN_SECONDS = 1.5
 HEADERS = ["run", "runs", "median p99 ms", "lowest", "highest", "slowest send ms"]
 
 
-class FreezingCluster(SecuredCluster):
-    def latency(self, freezes: bool) -> dict[str, float]:
-        slave = self._nodes[next(node for node in self.controlled_nodes if node != self.master())]
-        lines: list[str] = []
-        load = Child(self._command("bench", "latency", TOPIC, "--rate", str(RATE), "--warmup", str(WARM_UP_SECONDS),
-                                   "--seconds", str(SECONDS), "--group", "readers_latency", "--json"),
-                     on_line=lambda _, line: lines.append(line))
-        if freezes:
-            time.sleep(WARM_UP_SECONDS + SECONDS / 2)
-            slave.pause()
-            time.sleep(FROZEN_SECONDS)
-            slave.resume()
-        load.wait(START_SECONDS)
-        result: dict[str, float] = CommandLines.result(lines)
-        if result["failed"]:
-            raise BenchError(f"{result['failed']} sends failed")
-        return result
+def latency(ours: OurCluster, freezes: bool) -> dict[str, float]:
+    slave = ours.slave()
+    load = ours.start_client(f"bench latency {TOPIC} --rate {RATE} --warmup {WARM_UP_SECONDS} --seconds {SECONDS} "
+                             "--group readers_latency --json", None)
+    if freezes:
+        time.sleep(WARM_UP_SECONDS + SECONDS / 2)
+        slave.pause()
+        time.sleep(FROZEN_SECONDS)
+        slave.resume()
+    load.wait(START_SECONDS)
+    result: dict[str, float] = CommandLines.result(list(load.lines))
+    if result["failed"]:
+        raise BenchError(f"{result['failed']} sends failed")
+    return result
 
 
 def measure(work: str | None, program: str, runs: int) -> str:
     """Alternates both kinds of run, each on a new cluster. Returns a table."""
     results: dict[bool, list[dict[str, float]]] = {False: [], True: []}
-    with FreezingCluster(work, program) as cluster:
+    with OurCluster(work, program, is_secured=True) as cluster:
         for _ in range(runs):
             for freezes, kept in results.items():
                 cluster.start(stories.CONTROLLED)
-                kept.append(cluster.latency(freezes))
+                kept.append(latency(cluster, freezes))
     rows, medians = [], {}
     for freezes, kept in results.items():
         p99 = [one["sendP99Ms"] for one in kept]

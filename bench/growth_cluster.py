@@ -7,24 +7,19 @@ import argparse
 import collections
 import contextlib
 import json
-import pathlib
-import resource
 import secrets
-import signal
 import ssl
-import sys
-import tempfile
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import growth_requests as wire
-import ours
+from harness.cluster import Cluster
+from harness.commands import json_lines
 from harness.namespaces import private_network
-from harness.node import Node
+from harness.node import Node, relocated
 from harness.waiting import wait_for
-from lib import machine
-from lib.processes import BenchError, run_to_end
+from lib import machine, script
 
 HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
 NAME_SERVER_PORT, PROXY_PORT, BROKER_PORT, CONSOLE_PORT = 9876, 8080, 10911, 9881
@@ -32,47 +27,35 @@ WAIT_SECONDS = 120
 TIMERS_PER_STEP = 10_000
 
 
-class Cluster:
-    def __init__(self, folder: pathlib.Path, program: str, store: dict[str, Any], cleanup: contextlib.ExitStack, io_threads: int) -> None:
-        self._io_threads = io_threads
-        self._files, self._program, self._store, self._cleanup = folder / "cluster", program, store, cleanup
+class GrowthCluster(Cluster):
+    def boot(self, store: dict[str, Any], io_threads: int) -> None:
+        files = self.folder / "cluster"
         self.user = "shop", secrets.token_hex(16)
         self._sizes: dict[str, int] = collections.defaultdict(int)
-        run_to_end([program, "cluster", "init", str(self._files), "--hosts", ",".join(HOSTS)], timeout_seconds=WAIT_SECONDS)
-        self.authority = str(self._files / "operator/security/authority.pem")
+        self.run("cluster init", files, "--hosts", ",".join(HOSTS))
+        self.authority = str(files / "operator/security/authority.pem")
         self._tls = ssl.create_default_context(cafile=self.authority)
-        self.name_servers = {host: self._start_node(host, "name-server") for host in HOSTS}
-        self.brokers = {host: self._start_node(host, wire.BROKER) for host in HOSTS}
+
+        def start(host: str, name: str) -> Node:
+            file = files / host / f"{name}.json"
+            settings = json.loads(relocated(file, files / host / "data"))
+            settings.setdefault("node", {}).update(ioThreads=io_threads, busyPollMicros=0)
+            settings.get("store", {}).update(store)
+            return self.add(f"{host}-{name}", settings, file=file).start()
+
+        self.name_servers = {host: start(host, "name-server") for host in HOSTS}
+        self.brokers = {host: start(host, wire.BROKER) for host in HOSTS}
+        self.environment = self.environment | {"CAFMQ_CONFIG": str(files / "operator/security/operator.json")}
         self.await_replicas()
-        (folder / "password").write_text(self.user[1])
-        self.command("user", "create", "shop", "--password-file", str(folder / "password"))
-        for kind in ("Topic", "Group", "Cluster"):
-            self.command("acl", "allow", "shop", f"{kind}:*", "All")
+        self.add_user(self.user[0], *(f"{kind}:* All" for kind in ("Topic", "Group", "Cluster")), password=self.user[1])
         for topic in ("orders", "timeouts"):
-            self.command("topic", "create", topic, "--queues", str(wire.QUEUES))
-
-    def _start_node(self, host: str, name: str) -> Any:
-        home = self._files / host
-        node = Node(name, home, program=self._program, seconds=WAIT_SECONDS)
-        settings = json.loads(node.file.read_text().replace("/var/lib/cafmq", f"{home}/data").replace("/etc/cafmq", str(home)))
-        settings.setdefault("node", {}).update(ioThreads=self._io_threads, busyPollMicros=0)
-        settings.get("store", {}).update(self._store)
-        self._cleanup.callback(node.kill)
-        return node.configure(settings).start()
-
-    def command(self, *words: str) -> str:
-        return "\n".join(run_to_end([self._program, *words, "--config", f"{self._files}/operator/security/operator.json"],
-                                    timeout_seconds=WAIT_SECONDS))
-
-    def _show(self) -> list[Any]:
-        with contextlib.suppress(BenchError):  # while nodes start
-            return [json.loads(line) for line in self.command("cluster", "show", "--json").splitlines() if line.startswith("{")]
-        return []
+            self.run(f"topic create {topic} --queues {wire.QUEUES}")
 
     def await_replicas(self) -> None:
         """Sets `master` and `epoch` once all replicas are in sync."""
         def is_complete() -> bool:
-            rows = self._show()
+            shown = self.run("cluster show --json", code=None)
+            rows = json_lines(shown.stdout) if shown.returncode == 0 else []
             elected = [one for row in rows for one in row.get("masters", []) if len(one["inSync"]) == len(HOSTS)]
             if not elected or sorted(row["duty"] for row in rows if "duty" in row) != ["master", "slave", "slave"]:
                 return False
@@ -83,14 +66,16 @@ class Cluster:
         wait_for(is_complete, "three replicas in sync", WAIT_SECONDS, 1)
 
     def promote(self, host: str) -> None:
-        self.command("cluster", "promote", wire.BROKER, str(HOSTS.index(host) + 1))
+        self.run(f"cluster promote {wire.BROKER} {HOSTS.index(host) + 1}")
 
     def switch_over(self) -> None:
         self.promote(HOSTS[(HOSTS.index(self.master) + 1) % len(HOSTS)])
 
     def connect(self, port: int = BROKER_PORT) -> wire.Connection:
         """To the master's machine."""
-        return self._cleanup.enter_context(contextlib.closing(wire.Connection(self.master, port, self._tls, self.user)))
+        connection = wire.Connection(port, self.master, tls=self._tls, user=self.user, seconds=WAIT_SECONDS)
+        self.callback(connection.close)
+        return connection
 
     def scrape(self, host: str) -> Iterator[str]:
         """In pieces of whole lines, because work on one long text would stall the threads that measure pauses."""
@@ -133,27 +118,17 @@ def positive(text: str) -> int:
 
 
 @contextlib.contextmanager
-def running_cluster(options: argparse.Namespace) -> Iterator[Cluster]:
-    with private_network(), contextlib.ExitStack() as cleanup:
-        folder = cleanup.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-bench-growth-", dir=options.work))
-        yield Cluster(pathlib.Path(folder).resolve(), str(pathlib.Path(options.program).resolve()), options.store, cleanup,
-                      getattr(options, "io_threads", 4))
+def running_cluster(options: argparse.Namespace) -> Iterator[GrowthCluster]:
+    with private_network(), GrowthCluster(program=options.program, parent=options.work, seconds=WAIT_SECONDS) as cluster:
+        cluster.boot(options.store, getattr(options, "io_threads", 4))
+        yield cluster
 
 
-def run_benchmark(parser: argparse.ArgumentParser, meets_targets: Callable[[Cluster, argparse.Namespace], bool]) -> int:
+def run_benchmark(parser: argparse.ArgumentParser, meets_targets: Callable[[GrowthCluster, argparse.Namespace], bool]) -> int:
     """Returns the exit code."""
-    parser.add_argument("--program", default=str(ours.PROGRAM), help="the built cafmq (default build/cafmq)")
-    parser.add_argument("--work", metavar="DIR", help="where the stores are written")
+    script.add_options(parser)
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    print(f"machine: {machine.describe(options.work or '/tmp')}", flush=True)
-    try:
-        with running_cluster(options) as cluster:
-            return 0 if meets_targets(cluster, options) else 1
-    except (BenchError, AssertionError, OSError) as error:  # the harness reports timeouts as failed assertions
-        print(error, file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        return 130
+    script.allow_all_files()
+    print(f"machine: {machine.describe(options.work)}", flush=True)
+    with running_cluster(options) as cluster:
+        return 0 if meets_targets(cluster, options) else 1

@@ -10,7 +10,7 @@ from typing import Any
 
 import stories
 from lib import machine
-from lib.processes import BenchError, run_to_end
+from lib.processes import BenchError
 from our_cluster import TOPIC, OurCluster
 from peers.replicated_peer import RUN_SECONDS, SIZE
 
@@ -22,18 +22,17 @@ SENDERS = (64, 1)
 def parse_produce_rate(lines: list[str]) -> int:
     """Messages per second of a `cafmq produce` that stored them all."""
     for line in lines:
-        if found := re.fullmatch(r"stored [\d,]+, failed 0, ([\d,]+) (?:a|per) second", line):
+        if found := re.fullmatch(r"stored [\d,]+, failed 0, ([\d,]+) per second", line):
             return int(found[1].replace(",", ""))
     raise BenchError(f"cafmq produce did not store all messages: {' | '.join(lines[:3])}")
 
 
 class OurDeployments(OurCluster):
-    name = "CafMQ (native client)"
     slow_to_warm = False
 
     def __init__(self, work: str | None, program: str, fetches: int | None) -> None:
-        super().__init__(work, program)
-        self._settings = {} if fetches is None else {"haFetchesInFlight": fetches}
+        super().__init__(work, program, settings={"broker": {} if fetches is None else {"haFetchesInFlight": fetches}})
+        self.name = "CafMQ (native client)"
 
     def measurements(self) -> dict[str, Callable[[bool], dict[str, Any]]]:
         found: dict[str, Callable[[bool], dict[str, Any]]] = {}
@@ -51,9 +50,6 @@ class OurDeployments(OurCluster):
         finally:
             self.stop()
 
-    def _start_broker(self, node: str, settings: dict[str, Any]) -> None:
-        super()._start_broker(node, settings | self._settings)
-
     def _send(self, layout: str, senders: int, quick: bool) -> dict[str, Any]:
         self.start(layout)
         self.send_rate(SIZE, senders, "sync", 1 if quick else 2)
@@ -61,6 +57,6 @@ class OurDeployments(OurCluster):
 
     def _produce(self, options: tuple[str, ...], quick: bool) -> dict[str, Any]:
         self.start(stories.ALONE)
-        command = self._command("produce", TOPIC, "--count", str(100_000 if quick else 1_000_000), "--size", str(DELAYED_SIZE),
-                                "--mode", "async", *options)
-        return {"unit": "msg/s", "value": parse_produce_rate(run_to_end(command, timeout_seconds=RUN_SECONDS))}
+        done = self.cluster.run(f"produce {TOPIC} --count {100_000 if quick else 1_000_000} --size {DELAYED_SIZE} --mode async", *options,
+                                seconds=RUN_SECONDS)
+        return {"unit": "msg/s", "value": parse_produce_rate((done.stderr + done.stdout).splitlines())}

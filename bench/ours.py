@@ -1,17 +1,15 @@
 """CafMQ measured as its peers are. Every command line and every key of its output stands in this file."""
 
 import functools
-import json
-import pathlib
-import shutil
-import tempfile
 import time
 
 from harness import ports
-from lib import machine
-from lib.processes import APART, SHARED, BenchError, Child, cpu_seconds, memory_bytes, run_to_end, wait_until
+from harness.commands import PROGRAM, call
+from harness.single_node import SingleNode
+from lib import machine, script
+from lib.processes import APART, SHARED, BenchError, cpu_seconds, memory_bytes, parsed
+from peers.peer import Peer
 
-PROGRAM = pathlib.Path(__file__).resolve().parent.parent / "build" / "cafmq"
 TOPIC = "orders"
 QUEUES = 4
 SIZES = (100, 1024)
@@ -29,75 +27,43 @@ CLIENT_SLACK_SECONDS = 60
 class CommandLines:
     """How the program is called."""
 
-    def __init__(self, program):
-        self._program = str(program)
-
-    def server(self, directory, flush):
-        settings = {"namesrv.listenPort": 0, "broker.listenPort": 0, "store.flushDiskType": flush}
-        sets = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
-        return [self._program, "standalone", "--data", directory, "--json", *sets]
-
-    def create_topic(self, name_server, queues):
-        return [self._program, "topic", "create", TOPIC, "--queues", str(queues), "-n", name_server]
-
-    def send(self, name_server, size, senders, mode, seconds):
+    @staticmethod
+    def send(size, senders, mode, seconds, verb="send"):
         """`mode`: sync, pipelined, batched or transaction; actors, transaction-actors: by actors, not threads."""
         by_actors = {"actors": "sync", "transaction-actors": "transaction"}
-        how = ["--mode", by_actors[mode], "--actors"] if mode in by_actors else ["--mode", mode]
-        return [self._program, "bench", "send", TOPIC, "-n", name_server, "--size", str(size), "--senders",
-                str(senders), *how, "--batch", str(BATCH), "--seconds", str(seconds), "--json"]
-
-    def end_to_end(self, name_server, size, senders, mode, seconds):
-        return [self._program, "bench", "end-to-end", TOPIC, *self.send(name_server, size, senders, mode, seconds)[4:]]
-
-    def consume(self, name_server, count):
-        """Reads `count` messages from the first one on."""
-        return [self._program, "bench", "consume", TOPIC, "-n", name_server, "--group", "bench_readers", "--from",
-                "first", "--count", str(count), "--json"]
-
-    def latency(self, name_server, size, rate, seconds):
-        return [self._program, "bench", "latency", TOPIC, "-n", name_server, "--size", str(size), "--rate", str(rate),
-                "--seconds", str(seconds), "--json"]
+        how = f"{by_actors[mode]} --actors" if mode in by_actors else mode
+        return f"bench {verb} {TOPIC} --size {size} --senders {senders} --mode {how} --batch {BATCH} --seconds {seconds} --json"
 
     @staticmethod
-    def ready(line):
-        """The name server's HOST:PORT when `line` says that the node serves, else None."""
-        try:
-            value = json.loads(line)
-        except ValueError:
-            return None
-        if not isinstance(value, dict) or value.get("event") != "ready":
-            return None
-        return value["nameServer"]
+    def consume(count):
+        """Reads `count` messages from the first one on."""
+        return f"bench consume {TOPIC} --group bench_readers --from first --count {count} --json"
+
+    @staticmethod
+    def latency(size, rate, seconds):
+        return f"bench latency {TOPIC} --size {size} --rate {rate} --seconds {seconds} --json"
 
     @staticmethod
     def result(lines):
         """The last JSON object that a client printed: messages, messagesPerSecond, failed; latency: p50Ms, ..."""
-        for line in reversed(lines):
-            try:
-                value = json.loads(line)
-            except ValueError:
-                continue
-            if isinstance(value, dict):
-                return value
+        if found := next(filter(None, map(parsed, reversed(lines))), None):
+            return found
         raise BenchError(f"cafmq bench printed no result: {' | '.join(lines[-3:])}")
 
 
-class Ours:
-    """The same measurements, under the same names, as the classes in peers/."""
+class Ours(Peer):
+    """The same measurements, under the same names, as the classes in peers/. Each round has a server of its own."""
 
     name = "CafMQ"
-    slow_to_warm = False
+    disk_bytes = MEASUREMENT_DISK_BYTES
 
     def __init__(self, work_directory=None, program=PROGRAM):
-        self.work_directory = work_directory or tempfile.gettempdir()
-        self._program = pathlib.Path(program)
-        self._commands = CommandLines(program)
-        self._server = None
-        self._name_server = None
-        self._ready_at = None
-        self._directory = None
+        super().__init__(work_directory)
+        self._program = program
         self._processors = SHARED
+
+    def _new_cluster(self):
+        return SingleNode(program=self._program, parent=self.work_directory, seconds=120)
 
     def measurements(self):
         found = {"start": self._start}
@@ -124,67 +90,30 @@ class Ours:
         return found
 
     def prepare(self):
-        if not self._program.exists():
-            raise BenchError(f"{self._program} is not built; build it first, then run again")
-
-    def measure(self, name, quick=False, again=False):
-        """As `Peer.measure`; each round has a server of its own, `again` or not."""
-        run = self.measurements().get(name)
-        if run is None:
-            raise BenchError(f"CafMQ has no measurement {name}; it has {', '.join(self.measurements())}")
-        too_full = machine.require_free_disk(self.work_directory, MEASUREMENT_DISK_BYTES)
-        if too_full:
-            raise BenchError(too_full)
-        machine.settle()
-        self._directory = tempfile.mkdtemp(prefix="cafmq-bench-ours-", dir=self.work_directory)
-        try:
-            return run(quick)
-        finally:
-            self.stop()
-            self._processors = SHARED
-            shutil.rmtree(self._directory, ignore_errors=True)
+        script.require_built(self._program)
 
     def stop(self):
-        if self._server:
-            self._server.stop()
-            self._server = None
-
-    def __enter__(self):
-        self.prepare()
-        return self
-
-    def __exit__(self, *_):
-        self.stop()
+        super().stop()
+        self._processors = SHARED
 
     # --- parts -------------------------------------------------------------------------------------------------
 
     def _launch(self, flush="ASYNC_FLUSH", queues=QUEUES):
-        """Starts a node on the measurement's directory; seconds from exec until it said that it serves."""
-        self._name_server = self._ready_at = None
-        self._server = Child(self._commands.server(self._directory, flush), on_line=self._on_line,
-                             processors=self._processors.server)
-        wait_until(lambda: self._name_server is not None, timeout_seconds=120, child=self._server,
-                   what="cafmq standalone", poll_seconds=0.001)
-        seconds = self._ready_at - self._server.started
-        if not ports.accepts(int(self._name_server.rpartition(":")[2])):
+        """Starts a node on the measurement's store; seconds from exec until it said that it serves."""
+        seconds = self.cluster.boot(f"store.flushDiskType={flush}", wrapper=self._processors.server)
+        if not ports.accepts(int(self.cluster.address.rpartition(":")[2])):
             raise BenchError("cafmq said that it serves, but its name server's port refuses connections")
         if queues is not None:
-            run_to_end(self._commands.create_topic(self._name_server, queues), timeout_seconds=120)
+            self.cluster.run(f"topic create {TOPIC} --queues {queues}")
         return seconds
 
-    def _on_line(self, seconds, text):
-        address = CommandLines.ready(text)
-        if address and self._name_server is None:
-            self._ready_at = seconds
-            self._name_server = address
-
-    def _client(self, argv, seconds):
-        return CommandLines.result(run_to_end(argv, timeout_seconds=seconds + CLIENT_SLACK_SECONDS,
-                                              processors=self._processors.client))
+    def _client(self, line, seconds):
+        command = [*self._processors.client, *self.cluster.command_line(line)]
+        return CommandLines.result(call(*command, seconds=seconds + CLIENT_SLACK_SECONDS).splitlines())
 
     def _figure(self, result, cpu_before, **beside):
-        cpu = cpu_seconds(self._server.pid) - cpu_before
-        memory = memory_bytes(self._server.pid)
+        cpu = cpu_seconds(self.cluster.server.pid) - cpu_before
+        memory = memory_bytes(self.cluster.server.pid)
         messages = result["messages"]
         return {"unit": "msg/s", "value": result["messagesPerSecond"],
                 "brokerCpuSecondsPerMillion": cpu / messages * 1e6 if messages else None,
@@ -196,45 +125,43 @@ class Ours:
     def _start(self, quick):
         seconds = self._launch(queues=None)
         time.sleep(1)
-        memory = memory_bytes(self._server.pid)
+        memory = memory_bytes(self.cluster.server.pid)
         return {"unit": "ms", "value": seconds * 1e3, "rssBytes": memory["rss"], "anonBytes": memory["anon"]}
 
     def _warm_then_measure(self, command, quick):
         warm_seconds, seconds = (1, 3) if quick else (3, 15)
         self._client(command(warm_seconds), warm_seconds)
-        cpu_before = cpu_seconds(self._server.pid)
+        cpu_before = cpu_seconds(self.cluster.server.pid)
         return self._figure(self._client(command(seconds), seconds), cpu_before)
 
     def _send(self, size, senders, mode, quick, flush="ASYNC_FLUSH", processors=SHARED):
         self._processors = processors
         self._launch(flush)
-        return self._warm_then_measure(
-            lambda seconds: self._commands.send(self._name_server, size, senders, mode, seconds), quick)
+        return self._warm_then_measure(lambda seconds: CommandLines.send(size, senders, mode, seconds), quick)
 
     def _end_to_end(self, size, senders, mode, quick):
         self._launch()
-        return self._warm_then_measure(
-            lambda seconds: self._commands.end_to_end(self._name_server, size, senders, mode, seconds), quick)
+        return self._warm_then_measure(lambda seconds: CommandLines.send(size, senders, mode, seconds, "end-to-end"), quick)
 
     def _consume(self, size, quick, cold):
         """Fills the log, then reads all of it; a cold log was dropped from the page cache over a restart."""
         self._launch()
         fill_seconds = 3 if quick else 15
-        filled = self._client(self._commands.send(self._name_server, size, 1, "batched", fill_seconds), fill_seconds)
+        filled = self._client(CommandLines.send(size, 1, "batched", fill_seconds), fill_seconds)
         if cold:
-            self._server.stop(60)
+            self.cluster.server.stop()
             machine.settle()
-            machine.drop_from_page_cache(self._directory)
+            machine.drop_from_page_cache(self.cluster.store)
             self._launch(queues=None)
-        cpu_before = cpu_seconds(self._server.pid)
-        result = self._client(self._commands.consume(self._name_server, filled["messages"]), 120)
+        cpu_before = cpu_seconds(self.cluster.server.pid)
+        result = self._client(CommandLines.consume(filled["messages"]), 120)
         return self._figure(result, cpu_before)
 
     def _latency(self, size, quick):
         self._launch()
         seconds = 5 if quick else 30
-        self._client(self._commands.latency(self._name_server, size, LATENCY_RATE, 1), 1)
-        result = self._client(self._commands.latency(self._name_server, size, LATENCY_RATE, seconds), seconds)
+        self._client(CommandLines.latency(size, LATENCY_RATE, 1), 1)
+        result = self._client(CommandLines.latency(size, LATENCY_RATE, seconds), seconds)
         return {"unit": "ms", "value": result["p99Ms"], "rate": LATENCY_RATE,
                 **{key: result[key] for key in ("p50Ms", "p99Ms", "p999Ms", "messages")}}
 
@@ -242,12 +169,12 @@ class Ours:
         """How much longer a start takes after SIGKILL, per GB of log."""
         empty_seconds = self._launch()
         begin = time.monotonic()
-        while machine.directory_bytes(self._directory) < RECOVERY_LOG_BYTES:
-            self._client(self._commands.send(self._name_server, 1024, 1, "batched", 2), 2)
+        while machine.directory_bytes(self.cluster.store) < RECOVERY_LOG_BYTES:
+            self._client(CommandLines.send(1024, 1, "batched", 2), 2)
             if time.monotonic() - begin > 180:
                 raise BenchError("a log of 1 GB was not written within 180 s")
-        self._server.kill()
-        log_bytes = machine.directory_bytes(self._directory)
+        self.cluster.server.kill()
+        log_bytes = machine.directory_bytes(self.cluster.store)
         machine.settle()
         seconds = self._launch(queues=None)
         return {"unit": "s/GB", "value": max(0.0, seconds - empty_seconds) / (log_bytes / GIB),
@@ -255,5 +182,4 @@ class Ours:
 
     def _queues(self, count, quick):
         self._launch(queues=count)
-        return self._warm_then_measure(
-            lambda seconds: self._commands.send(self._name_server, 100, 64, "sync", seconds), quick) | {"queues": count}
+        return self._warm_then_measure(lambda seconds: CommandLines.send(100, 64, "sync", seconds), quick) | {"queues": count}

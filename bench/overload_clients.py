@@ -1,19 +1,14 @@
 """The clients of bench/overload. They speak the remoting protocol over TLS, and repeat one signed send."""
 
-# The older modules of bench/ have no type annotations.
-# mypy: allow-untyped-calls
-
 import contextlib
 import dataclasses
-import json
 import selectors
 import socket
 import ssl
-import struct
 import time
 
+from harness.remoting import request
 from lib.processes import BenchError
-from peers.remoting_request import signed
 
 SEND_MESSAGE = 310
 BODY = b"x" * 1024
@@ -33,10 +28,8 @@ class Target:
         return ssl.create_default_context(cafile=self.authority)
 
     def send_frame(self, queue: int = 0, opaque: int = 1) -> bytes:
-        fields = signed({"a": "writers", "b": self.topic, "e": str(queue), "f": "0", "g": "1", "h": "0"}, BODY, self.user)
-        header = json.dumps({"code": SEND_MESSAGE, "language": "OTHER", "version": 0, "opaque": opaque, "flag": 0,
-                             "extFields": fields}, separators=(",", ":")).encode()  # compact, as in the official clients
-        return struct.pack(">II", 4 + len(header) + len(BODY), len(header)) + header + BODY
+        send = request(SEND_MESSAGE, BODY, a="writers", b=self.topic, e=queue, f=0, g=1, h=0)
+        return send.encode(self.user, opaque, language="OTHER", version=0)
 
 
 def take_results(received: bytearray) -> list[bool]:

@@ -4,11 +4,10 @@ import contextlib
 import functools
 import json
 import resource
-import socket
 
-from harness import ports
-from lib.processes import BenchError, Child, CpuHistory, memory_bytes, run_to_end
-from ours import PROGRAM
+from harness import ports, remoting
+from harness.commands import PROGRAM, run
+from lib.processes import BenchError, CpuHistory, memory_bytes
 from peers import remoting_load, remoting_request
 from peers.rocketmq import QUEUES, SIZES, TOPIC, RocketMq
 
@@ -68,9 +67,9 @@ class Served(RocketMq):
     def _run_light(self, command, *options):
         """When the program ended, and what it says at its end."""
         lines = []
-        child = Child([self._program, "bench", command, TOPIC, "-n", f"{ports.LOOPBACK}:{self._name_server_port}",
-                       "--set", "protocol=ROCKETMQ", *options, "--json"],
-                      on_line=lambda when, text: lines.append((when, text)))
+        child = self.cluster.start_child([self._program, "bench", command, TOPIC, "-n", f"{ports.LOOPBACK}:{self._name_server_port}",
+                                          "--set", "protocol=ROCKETMQ", *options, "--json"],
+                                         on_line=lambda when, text: lines.append((when, text)))
         if child.wait(180) != 0:
             raise BenchError(f"the light client failed: {child.tail()}")
         ended, text = lines[-1]
@@ -88,8 +87,9 @@ class Served(RocketMq):
         before = memory_bytes(self._broker.pid)["anon"]
         with contextlib.ExitStack() as all_open:
             for number in range(count):
-                connection = all_open.enter_context(socket.create_connection((ports.LOOPBACK, self._broker_port), 10))
-                remoting_request.introduce(connection, f"idle-{number}")
+                heartbeat = {"clientID": f"idle-{number}", "producerDataSet": [{"groupName": "writers"}], "consumerDataSet": []}
+                connection = all_open.enter_context(remoting.Connection(self._broker_port))
+                connection.must(remoting.request(remoting_request.HEART_BEAT, heartbeat))
             after = memory_bytes(self._broker.pid)["anon"]
         return {"unit": "KiB", "value": (after - before) / count / 1024, "connections": count}
 
@@ -101,10 +101,7 @@ class CafMq(Served):
 
     def prepare(self):
         super().prepare()  # the programs that load it are Apache's
-        run_to_end([self._program, "--version"], timeout_seconds=10)
+        run(self._program, "--version")
 
     def _serve(self, main_class, file, heap):
-        child = Child([self._program, "node", "--rocketmq-conf", file], cwd=self._home,
-                      processors=self._processors.server)
-        self._children.append(child)
-        return child
+        return self.cluster.start_child([*self._processors.server, self._program, "node", "--rocketmq-conf", file])

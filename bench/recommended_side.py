@@ -12,10 +12,10 @@ from typing import Any
 from unittest import mock
 
 import stories
-from lib.processes import BenchError, Child, run_to_end
+from harness.commands import run
+from lib.processes import BenchError
 from lib.threads import thread_seconds, wake_ups
-from our_cluster import TOPIC
-from ours import CommandLines
+from our_cluster import TOPIC, OurCluster
 from peers.replicated_peer import (
     RATES,
     RUN_SECONDS,
@@ -29,7 +29,6 @@ from peers.replicated_peer import (
     freezing,
     message_count,
 )
-from secured_cluster import USER, SecuredCluster
 
 SENDERS = 64
 SHARE_CLIENTS = 16
@@ -40,35 +39,17 @@ SMALL_SEGMENTS = {"mappedFileSizeCommitLog": STALL_SEGMENT_BYTES, "fileReservedT
                   "deleteWhen": ";".join(f"{hour:02}" for hour in range(24))}
 
 
-class RecommendedCluster(SecuredCluster):
-    io_threads = 0
-    store: dict[str, Any] | None = None
-
-    def _run_node(self, name: str, settings: dict[str, Any]) -> None:
-        if "broker" in settings:
-            settings["broker"]["defaultMessageRequestMode"] = "POP"  # for Java consumers that leave the choice to the broker
-            settings.setdefault("node", {})["ioThreads"] = self.io_threads
-            settings["store"] |= self.store or {}
-        super()._run_node(name, settings)
-
-    def nodes(self) -> dict[str, Child]:
-        return dict(self._nodes)
-
-    def user(self) -> tuple[str, str]:
-        return USER, pathlib.Path(f"{self._directory}/security/admin-password").read_text().strip()
-
-    def command_of(self, who: str, *words: object) -> list[str]:
-        return [self._program, *map(str, words), "-n", self._name_servers, "--config", f"{self._directory}/security/{who}.json"]
+class RecommendedCluster(OurCluster):
+    def __init__(self, work: str, program: str, io_threads: int = 0, store: dict[str, Any] | None = None) -> None:
+        # The request mode is for Java consumers that leave the choice to the broker.
+        super().__init__(work, program, is_secured=True,
+                         settings={"broker": {"defaultMessageRequestMode": "POP"}, "node": {"ioThreads": io_threads}, "store": store})
 
     def create_topic(self, topic: str, *words: str) -> None:
-        run_to_end(self._command("topic", "create", topic, *words), timeout_seconds=RUN_SECONDS)
-
-    def slave(self) -> Child:
-        master = self.master()
-        return self.nodes()[next(node for node in self.controlled_nodes if node != master)]
+        self.cluster.run("topic create", topic, *words, seconds=RUN_SECONDS)
 
     def check_replicas(self) -> None:
-        if not any(self._has_all_in_sync(line) for line in self._show()):
+        if not any(self.has_all_in_sync(line) for line in self.cluster.show()):
             raise BenchError("a replica fell out of sync during the run")
 
 
@@ -81,19 +62,18 @@ class Recommended(Side):
                  store: dict[str, Any] | None = None) -> None:
         super().__init__(work)
         self.name = name
-        self._who = "operator" if is_operator else USER
+        self._is_operator = is_operator
         self._has_backlog = False
-        self.cluster = RecommendedCluster(work, program)
-        self.cluster.io_threads = io_threads
-        self.cluster.store = store
+        self._ours = RecommendedCluster(work, program, io_threads, store)
 
     def launch(self) -> None:
-        self._cleanup.enter_context(self.cluster).start(stories.CONTROLLED)
-        self.servers = list(self.cluster.nodes().values())
+        self.cluster.enter_context(self._ours).start(stories.CONTROLLED)
+        self.servers = list(self._ours.cluster.nodes.values())
+        self._login = [] if self._is_operator else self._ours.client_options
 
     def warm_up(self, workload: str, quick: bool) -> None:
         if workload == "queues":
-            self.cluster.create_topic(f"{TOPIC}-queues", "--queues", str(MANY_QUEUES))
+            self._ours.create_topic(f"{TOPIC}-queues", "--queues", str(MANY_QUEUES))
         if workload in ("pulls", "pops", "groups") and not self._has_backlog:
             self._has_backlog = True
             for _ in range(BACKLOG_RUNS):
@@ -117,7 +97,7 @@ class Recommended(Side):
         else:
             figure = self._send(workload, count)
         figure["cpuMicros"] = (cpu_of(self.servers) - cpu) * 1e6 / count
-        self.cluster.check_replicas()
+        self._ours.check_replicas()
         return figure
 
     def _send(self, workload: str, count: int) -> Figure:
@@ -130,7 +110,7 @@ class Recommended(Side):
         elif workload in ("sends", "queues"):
             words = ("send", "--senders", SENDERS)
         topic = f"{TOPIC}-queues" if workload == "queues" else TOPIC
-        with freezing(self.cluster.slave() if workload == "stalls" else None):
+        with freezing(self._ours.slave() if workload == "stalls" else None):
             return figure_of(self._bench(*words, topic, "--size", SIZES.get(workload, SIZE), "--count", count), rate)
 
     def _pull(self, count: int, groups: int) -> Figure:
@@ -148,24 +128,22 @@ class Recommended(Side):
         return {"unit": "1/s", "value": (sum(wake_ups(one.pid) for one in self.servers) - before) / IDLE_SECONDS}
 
     def _bench(self, *words: object) -> Figure:
-        return dict(CommandLines.result(run_to_end(self.cluster.command_of(self._who, "bench", *words, "--json"),
-                                                   timeout_seconds=RUN_SECONDS)))
+        return self._ours.cluster.ask("bench", *words, *self._login, seconds=RUN_SECONDS)[-1]
 
     def _pop(self, count: int) -> Figure:
         begin = time.monotonic()
-        done = subprocess.run(self.cluster.command_of(self._who, "consume", TOPIC, "--pop", "--from", "first", "--count", count,
-                                                      "--idle-exit", 10, *new_group()),
-                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, check=False)
-        if done.returncode != 0:
-            raise BenchError(f"the pops failed: {done.stderr}")
+        cluster = self._ours.cluster
+        command = cluster.command_line(f"consume {TOPIC} --pop --from first --count {count} --idle-exit 10", *new_group(), *self._login)
+        if cluster.spawn(*command, name="pops", stdout=subprocess.DEVNULL).wait() != 0:
+            raise BenchError(f"the pops failed: {(cluster.folder / 'pops.log').read_text()}")
         return {"unit": "msg/s", "value": count / (time.monotonic() - begin)}
 
     def _share(self, count: int) -> Figure:
         """The busiest thread of the master, while several clients each send to a topic and consume it."""
         topics = [f"{TOPIC}-{number}" for number in range(SHARE_CLIENTS)]
         for topic in topics:
-            self.cluster.create_topic(topic)
-        master = self.cluster.nodes()[self.cluster.master()].pid
+            self._ours.create_topic(topic)
+        master = self._ours.cluster.nodes[self._ours.master()].pid
         before = thread_seconds(master)
         with ThreadPoolExecutor(SHARE_CLIENTS) as pool:
             list(pool.map(lambda topic: self._bench("end-to-end", topic, "--senders", 4, "--size", SIZE, "--count",
@@ -182,9 +160,10 @@ class SlowFolderSyncs(Recommended):
 
     def launch(self) -> None:
         library, source = self.folder / "slow.so", pathlib.Path(__file__).resolve().parent / "peers/slow_folder_sync.cpp"
-        run_to_end(["c++", "-std=c++20", "-shared", "-fPIC", str(source), "-o", str(library)], timeout_seconds=RUN_SECONDS)
+        run("c++", "-std=c++20", "-shared", "-fPIC", source, "-o", library)
         with mock.patch.dict(os.environ, LD_PRELOAD=str(library), SLOW_FOLDER_SYNC=str(self.folder / "syncs")):
             super().launch()
+        del self._ours.cluster.environment["LD_PRELOAD"]  # the servers have it, and clients do not get it
 
     def run(self, workload: str, quick: bool) -> Figure:
         if workload != "stalls":

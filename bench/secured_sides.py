@@ -5,7 +5,6 @@
 
 import functools
 import json
-import os
 import pathlib
 import sys
 import time
@@ -13,9 +12,12 @@ from typing import Any
 
 import stories
 from harness import ports
+from harness.process import Child
+from harness.remoting import SUCCESS, Connection, ask, request
+from harness.sdks import compiled_java
+from harness.waiting import wait_for
 from lib import warmth
-from lib.packages import cache_directory, compiled_java
-from lib.processes import BenchError, Child, memory_bytes, wait_until
+from lib.processes import BenchError, memory_bytes
 from peers import remoting_request, rocketmq
 from peers.remoting_load import SEND_MESSAGE_V2
 from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, USER, Figure, Side, cpu_of
@@ -24,7 +26,6 @@ from peers.rocketmq_proxy import PROXY, SDK, Proxy, jars
 from recommended_side import SENDERS, RecommendedCluster
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "peers"
-JARS = cache_directory(f"rocketmq-{rocketmq.VERSION}") / "lib"
 JVM = (*HEAP, *warmth.JVM_OPTIONS)
 WARM_UP_WINDOW_SECONDS = 15
 WORKLOADS = ("remoting", "grpc", "pop")  # each has its own topic and group
@@ -58,19 +59,18 @@ class JavaSide(Side):
         raise NotImplementedError
 
     def prepare(self) -> None:
-        rocketmq.RocketMq().prepare()
         self._grpc = compiled_java(PROGRAMS / "RocketMqGrpcLoad.java", jars(*SDK))
-        self._remoting = compiled_java(PROGRAMS / "RocketMqRemotingLoad.java", JARS)
+        self._remoting = compiled_java(PROGRAMS / "RocketMqRemotingLoad.java", rocketmq.jars())
 
     def warm_up(self, workload: str, quick: bool) -> None:
         if self.client:
             self.client.kill()
         self._totals: list[dict[str, float]] = []
         program = self._grpc if workload == "grpc" else ["-Dtls.enable=true", f"-Dpop={workload == 'pop'}", *self._remoting]
-        self.client = self.spawn(["java", *JVM, f"-Duser.home={self.folder}", *program, self.endpoint(workload), f"{TOPIC}-{workload}",
-                                  str(SIZE), str(SENDERS), f"readers_{workload}", *self.user], on_line=self._note)
-        wait_until(lambda: self._totals and self._totals[-1]["consumed"], timeout_seconds=START_SECONDS, child=self.client,
-                   what="the first consumed message", poll_seconds=0.2)
+        self.client = self.cluster.start_child(
+            ["java", *JVM, f"-Duser.home={self.folder}", *program, self.endpoint(workload), f"{TOPIC}-{workload}", SIZE, SENDERS,
+             f"readers_{workload}", *self.user], on_line=self._note)
+        self.client.wait_for(lambda: self._totals and self._totals[-1]["consumed"], "the first consumed message", START_SECONDS, 0.2)
         windows: list[warmth.Window] = []
         with warmth.prioritized_compilers([one.pid for one in (self.client, *self.servers)]):
             while not warmth.is_warm(windows):
@@ -97,9 +97,10 @@ class JavaSide(Side):
             self._totals.append({"seconds": seconds, "cpu": cpu_of(self.servers), **counts})
 
     def _totals_after(self, seconds: int) -> dict[str, float]:
+        assert self.client
         moment = time.monotonic() + seconds
-        wait_until(lambda: self._totals and self._totals[-1]["seconds"] >= moment, timeout_seconds=seconds + START_SECONDS,
-                   child=self.client, what="the Java client", poll_seconds=0.2)
+        self.client.wait_for(lambda: self._totals and self._totals[-1]["seconds"] >= moment,
+                             "the Java client", seconds + START_SECONDS, 0.2)
         return self._totals[-1]
 
     def run(self, workload: str, quick: bool) -> Figure:
@@ -121,20 +122,20 @@ class SecuredCafMq(JavaSide):
     def __init__(self, work: str, program: str, name: str = "CafMQ") -> None:
         super().__init__(work)
         self.name = name
-        self._cluster = RecommendedCluster(work, program)
+        self._ours = RecommendedCluster(work, program)
 
     def launch(self) -> None:
-        self._cleanup.enter_context(self._cluster).start(stories.CONTROLLED)
-        self.servers, self.user = list(self._cluster.nodes().values()), self._cluster.user()
+        self.cluster.enter_context(self._ours).start(stories.CONTROLLED)
+        self.servers, self.user = list(self._ours.cluster.nodes.values()), self._ours.user
         for workload in WORKLOADS:
-            self._cluster.create_topic(f"{TOPIC}-{workload}")
+            self._ours.create_topic(f"{TOPIC}-{workload}")
 
     def endpoint(self, workload: str) -> str:
-        return str(self._cluster.name_servers())
+        return str(self._ours.name_servers())
 
     def run(self, workload: str, quick: bool) -> Figure:
         figure = super().run(workload, quick)
-        self._cluster.check_replicas()
+        self._ours.check_replicas()
         return figure
 
 
@@ -150,12 +151,9 @@ class SecuredApache(JavaSide):
 
     def _serve(self, main_class: str, port: int, settings: dict[str, Any]) -> None:
         home = self.folder / str(port)
-        home.mkdir()
-        (home / "node.conf").write_text("".join(f"{key}={value}\n" for key, value in (settings | {"listenPort": port}).items()))
-        self.servers.append(self.spawn(["java", *JVM, f"-Duser.home={home}", "-cp", f"{JARS}/*", f"org.apache.rocketmq.{main_class}",
-                                        "-c", str(home / "node.conf")], env=dict(os.environ, ROCKETMQ_HOME=str(home))))
-        wait_until(functools.partial(ports.accepts, port), timeout_seconds=START_SECONDS, child=self.servers[-1], what=main_class,
-                   poll_seconds=0.2)
+        rocketmq.write_config(home / "node.conf", settings | {"listenPort": port})
+        self.servers.append(rocketmq.start_java(self.cluster, home, JVM, f"org.apache.rocketmq.{main_class}", "-c", home / "node.conf"))
+        self.servers[-1].wait_for(functools.partial(ports.accepts, port), main_class, START_SECONDS, 0.2)
 
     def _start_replica(self, number: int) -> int:
         """Only the master needs the timer wheel, for pops."""
@@ -183,19 +181,16 @@ class SecuredApache(JavaSide):
             server.pause()
 
     def _await_route(self) -> None:
-        wait_until(lambda: remoting_request.has_broker(self._name_server_port, BROKER_NAME), timeout_seconds=START_SECONDS,
-                   what="the master")
+        wait_for(lambda: remoting_request.has_broker(self._name_server_port, BROKER_NAME), "the master", START_SECONDS, 0.01)
 
     def _await_slave(self) -> None:
-        wait_until(lambda: self._is_acknowledged(USER), timeout_seconds=START_SECONDS, what="a replicated send", poll_seconds=1)
+        wait_for(lambda: self._is_acknowledged(USER), "a replicated send", START_SECONDS, 1)
 
     def endpoint(self, workload: str) -> str:
         if workload != "grpc":
             return self._name_server
-        proxy = Proxy(self.folder / "proxy", self._name_server, JVM, **PROXY_SETTINGS)
-        self._cleanup.callback(proxy.child.kill)
+        proxy = Proxy(self.cluster, self._name_server, JVM, **PROXY_SETTINGS)
         self.servers.append(proxy.child)
-        proxy.await_ready()
         return f"{ports.LOOPBACK}:{proxy.grpc_port}"
 
     def measure(self, workload: str, quick: bool, again: bool = False) -> Figure:
@@ -212,19 +207,14 @@ class SecuredApache(JavaSide):
     def _create_user(self) -> None:
         entries = [{"resource": one, "actions": ["Pub", "Sub"], "decision": "Allow"} for one in (f"Topic:{TOPIC}*", "Group:readers_*")]
         subject = f"User:{USER[0]}"
-        requests: list[tuple[int, dict[str, str], dict[str, Any]]] = [
-            (remoting_request.UPDATE_AND_CREATE_SUBSCRIPTION_GROUP, {}, {"groupName": "readers_grpc"}),
-            (CREATE_USER, {"username": USER[0]}, {"username": USER[0], "password": USER[1], "userType": "Normal"}),
-            (CREATE_ACL, {"subject": subject}, {"subject": subject, "policies": [{"policyType": "Custom", "entries": entries}]})]
-        for request, fields, body in requests:
-            code, remark, _ = remoting_request.ask(self._broker_port, request, fields, json.dumps(body).encode(), user=ADMIN,
-                                                   timeout_seconds=60)
-            if code != remoting_request.SUCCESS:
-                raise BenchError(f"request {request} for the user was refused with {code}: {remark}")
+        with Connection(self._broker_port, user=ADMIN) as broker:
+            broker.must(request(remoting_request.UPDATE_AND_CREATE_SUBSCRIPTION_GROUP, {"groupName": "readers_grpc"}))
+            broker.must(request(CREATE_USER, {"username": USER[0], "password": USER[1], "userType": "Normal"}, username=USER[0]))
+            broker.must(request(CREATE_ACL, {"subject": subject, "policies": [{"policyType": "Custom", "entries": entries}]},
+                                subject=subject))
 
     def _is_acknowledged(self, user: tuple[str, str] | None) -> bool:
         """Whether a send gets SEND_OK."""
         fields = {"a": "probe", "b": TOPIC, "c": "TBW102", "d": str(QUEUES), "e": "0", "f": "0", "g": str(int(time.time() * 1000)),
                   "h": "0", "i": "WAIT\x01true\x02", "j": "0", "k": "false", "m": "false"}
-        code, _, _ = remoting_request.ask(self._broker_port, SEND_MESSAGE_V2, fields, b"probe", user=user, timeout_seconds=30)
-        return bool(code == remoting_request.SUCCESS)
+        return bool(ask(self._broker_port, SEND_MESSAGE_V2, b"probe", user, **fields)[0]["code"] == SUCCESS)

@@ -7,7 +7,6 @@ import threading
 import time
 
 from lib import figures
-from lib.processes import wait_until
 
 SEND_INTERVAL_MS = 5
 WARM_ACKNOWLEDGEMENTS = 400
@@ -93,14 +92,12 @@ def play(story, cluster):
 
 def _send(cluster, story):
     sender, acknowledged = cluster.start_sender(SEND_INTERVAL_MS)
-    wait_until(lambda: len(acknowledged) >= WARM_ACKNOWLEDGEMENTS, timeout_seconds=60, child=sender,
-               what="acknowledgements")
+    sender.wait_for(lambda: len(acknowledged) >= WARM_ACKNOWLEDGEMENTS, "acknowledgements", 60)
     event = time.monotonic()
     getattr(cluster, story.event)()
-    wait_until(lambda: time.monotonic() > event + story.watch_seconds, timeout_seconds=story.watch_seconds + 1,
-               child=sender, what="the story")
+    sender.wait_for(lambda: time.monotonic() > event + story.watch_seconds, "the story", story.watch_seconds + 1)
     _await_calm(sender, acknowledged)
-    sender.stop()
+    sender.terminate()
     cluster.recover()
     stored = cluster.read_all()
     lost = acknowledged.ids() - stored.ids()
@@ -121,19 +118,18 @@ def _await_calm(sender, acknowledged):
             begin = now
         return begin is not None and now - begin > CALM_SECONDS
 
-    wait_until(is_calm, timeout_seconds=OUTAGE_SECONDS_MAX, child=sender, what="acknowledgements after the event")
+    sender.wait_for(is_calm, "acknowledgements after the event", OUTAGE_SECONDS_MAX)
 
 
 def _read(cluster, story):
     cluster.fill(BACKLOG_MESSAGES)
     reader, read = cluster.start_reader()
-    wait_until(lambda: len(read) >= READ_BEFORE_EVENT, timeout_seconds=60, child=reader, what="messages")
+    reader.wait_for(lambda: len(read) >= READ_BEFORE_EVENT, "messages", 60)
     event = time.monotonic()
     getattr(cluster, story.event)()
     wanted = len(read) + READ_AFTER_EVENT
-    wait_until(lambda: len(read) >= wanted, timeout_seconds=OUTAGE_SECONDS_MAX, child=reader,
-               what="the messages of the slave")
-    reader.stop()
+    reader.wait_for(lambda: len(read) >= wanted, "the messages of the slave", OUTAGE_SECONDS_MAX)
+    reader.terminate()
     return {"pauseMs": read.longest_gap_ms(event), "lost": 0, "failed": 0, "messages": len(read)}
 
 

@@ -3,16 +3,17 @@
 # mypy: disable-error-code="import-not-found, no-untyped-call"
 
 import re
-import tempfile
 import time
 import urllib.request
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from lib import machine, packages, processes
+from harness.commands import call
+from harness.sdks import compiled_java
+from harness.single_node import SingleNode
+from lib import machine, processes
 from peers import remoting_request, rocketmq
-from single_node import Node
 
 LIMIT_SECONDS = 1800
 # Each segment leaves the disk as soon as it may.
@@ -21,14 +22,12 @@ EAGER_EXPIRY = {"fileReservedTime": 0, "deleteWhen": ";".join(f"{hour:02}" for h
 
 def load_command(folder: Path, name_server: str, *words: object) -> list[str]:
     """Runs peers/TierLoad.java."""
-    jars = packages.cache_directory(f"rocketmq-{rocketmq.VERSION}")
-    packages.require_jars(jars, "org.apache.rocketmq", rocketmq.ARTIFACTS, rocketmq.VERSION)
-    program = packages.compiled_java(Path(__file__).with_name("peers") / "TierLoad.java", jars / "lib")
+    program = compiled_java(Path(__file__).with_name("peers") / "TierLoad.java", rocketmq.jars())
     return ["java", "-Xmx512m", "-XX:+UseSerialGC", f"-Duser.home={folder}", *program, name_server, *map(str, words)]
 
 
 def result_of(command: list[str]) -> Any:
-    return processes.parsed(processes.run_to_end(command, timeout_seconds=LIMIT_SECONDS)[-1])
+    return processes.parsed(call(*command, seconds=LIMIT_SECONDS).splitlines()[-1])
 
 
 def metric_at(console: str, name: str) -> float:
@@ -46,8 +45,7 @@ class Side:
     child: Any
 
     def create(self, topic: str, queues: int, *, compacted: bool = False) -> None:
-        code, fields = remoting_request.topic_creation(topic, queues)
-        remoting_request.ask_all(self.port, [(code, {**fields, "attributes": "+cleanup.policy=COMPACTION" if compacted else ""})])
+        remoting_request.create_topic(self.port, topic, queues, attributes="+cleanup.policy=COMPACTION" if compacted else "")
 
     def command(self, *words: object) -> list[str]:
         return load_command(self.folder, self.name_server, *words)
@@ -59,30 +57,32 @@ class Side:
         return int(processes.memory_bytes(self.child.pid)["anon"])
 
     def wait(self, condition: Any, what: str) -> None:
-        processes.wait_until(condition, timeout_seconds=LIMIT_SECONDS, child=self.child, what=what, poll_seconds=0.2)
+        self.child.wait_for(condition, what, LIMIT_SECONDS, 0.2)
+
+
+class TierNode(SingleNode):
+    command = SingleNode.command_line  # for test/tier
 
 
 class Cafmq(Side):
     def __init__(self, stack: ExitStack, work: Path, program: str) -> None:
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=work)))
-        self.node = Node(program, self.folder)
-        self.name_server, self.port, self.child = self.node.name_server, self.node.broker_port, None
-        stack.callback(lambda: self.child and self.child.kill())
+        self.node = stack.enter_context(TierNode(program=program, parent=str(work)))
+        self.folder, self.child = self.node.folder, None
 
     def start(self, **settings: object) -> "Cafmq":
         """Also restarts it, with a cold store."""
         if self.child:
             self.child.stop()
             machine.drop_from_page_cache(self.node.store)
-        self.node.start(*(f"{key}={value}" for key, value in settings.items()))
-        self.child = self.node.child
+        self.node.boot(*(f"{key}={value}" for key, value in settings.items()))
+        self.name_server, self.port, self.child = self.node.address, self.node.broker_port, self.node.server
         return self
 
     def metric(self, name: str) -> float:
-        return metric_at(str(self.node.console), name)
+        return metric_at(self.node.server.ready["console"], name)
 
     def log_begin(self) -> int:
-        return int(result_of(self.node.command("cluster", "show", "--json"))["logMin"])
+        return int(self.node.ask("cluster show")[-1]["logMin"])
 
 
 class ConfiguredRocketMq(rocketmq.RocketMq):
@@ -96,9 +96,9 @@ class Apache(Side):
     """With `tiered` it has the POSIX provider, and all reads use the tier."""
 
     def __init__(self, stack: ExitStack, work: Path, *, tiered: bool) -> None:
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=work)))
+        self._peer = stack.enter_context(ConfiguredRocketMq(str(work)))
+        self.folder = self._peer.cluster.folder
         self.tier = self.folder / "tier"
-        self._peer = stack.enter_context(ConfiguredRocketMq(str(self.folder)))
         self._peer.settings = {} if not tiered else {
             "messageStorePlugIn": "org.apache.rocketmq.tieredstore.TieredMessageStore", "tieredStorageLevel": "FORCE",
             "tieredBackendServiceProvider": "org.apache.rocketmq.tieredstore.provider.PosixFileSegment", "tieredStoreFilePath": self.tier}

@@ -1,134 +1,35 @@
-"""Child processes of a benchmark: started on loopback, watched through /proc, ended by their id."""
+"""Why a benchmark fails, where its processes run, and what /proc says about them."""
 
-import collections
 import json
 import os
-import signal
 import subprocess
 import threading
 import time
+from typing import Any
 
-from harness.node import Node, die_with_parent
-from harness.waiting import poll
+from harness.process import Child as Child  # for test/clients and test/tier
+from harness.waiting import wait_for
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
-LAST_LINES_MAX = 400
 
-
-class BenchError(Exception):
-    """A benchmark that cannot go on; the text is one sentence for the person who started it."""
+# A benchmark that cannot go on fails as the harness does. The text is for the person who started it.
+BenchError = AssertionError
+FAILURES = (BenchError, OSError, subprocess.TimeoutExpired)
 
 
 class Processors:
-    """Which processors the two sides of a measurement may use; None: all."""
+    """The wrappers that bind the two sides of a measurement to processors."""
 
-    def __init__(self, server=None, client=None):
+    def __init__(self, server=(), client=()):
         self.server = server
         self.client = client
 
 
 SHARED = Processors()
-APART = Processors(server={0}, client={1})
+APART = Processors(server=("taskset", "-c", "0"), client=("taskset", "-c", "1"))
 
 
-def _begin(processors):
-    # A killed benchmark must not leave a broker behind that spoils the next one's figures.
-    die_with_parent()
-    if processors:
-        os.sched_setaffinity(0, processors)
-
-
-class Child:
-    """A running program whose output is read line by line.
-
-    `on_line(seconds, text)` is called on a reader thread with time.monotonic(). The last lines are kept,
-    so that an early death can be explained.
-    """
-
-    def __init__(self, argv, *, cwd=None, env=None, on_line=None, processors=None):
-        self.name = os.path.basename(argv[0])
-        self.lines = collections.deque(maxlen=LAST_LINES_MAX)
-        self._on_line = on_line
-        self.started = time.monotonic()
-        try:
-            self._popen = subprocess.Popen(
-                argv, cwd=cwd, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT, text=True, errors="replace", preexec_fn=lambda: _begin(processors))
-        except OSError as error:
-            raise BenchError(f"cannot start {argv[0]}: {error.strerror}") from error
-        self.pid = self._popen.pid
-        self._reader = threading.Thread(target=self._read, daemon=True)
-        self._reader.start()
-
-    def _read(self):
-        for line in self._popen.stdout:
-            text = line.rstrip("\n")
-            self.lines.append(text)
-            if self._on_line:
-                self._on_line(time.monotonic(), text)
-
-    def running(self):
-        return self._popen.poll() is None
-
-    def wait(self, timeout_seconds):
-        """The exit code. BenchError when the program is still running after `timeout_seconds`; it is killed then."""
-        try:
-            code = self._popen.wait(timeout_seconds)
-        except subprocess.TimeoutExpired:
-            self.kill()
-            raise BenchError(f"{self.name} had not ended after {timeout_seconds:.0f} s") from None
-        self._release()
-        return code
-
-    def pause(self):
-        """Stops the program where it is, until `resume`; it uses no processor meanwhile."""
-        if self.running():
-            self._popen.send_signal(signal.SIGSTOP)
-
-    def resume(self):
-        if self.running():
-            self._popen.send_signal(signal.SIGCONT)
-
-    def stop(self, grace_seconds=15):
-        """SIGTERM, then SIGKILL for one that does not listen."""
-        if self.running():
-            self._popen.terminate()
-            self.resume()  # a paused program hears nothing
-            try:
-                self._popen.wait(grace_seconds)
-            except subprocess.TimeoutExpired:
-                self.kill()
-        self._release()
-
-    def kill(self):
-        if self.running():
-            self._popen.kill()
-            self._popen.wait(10)
-        self._release()
-
-    def _release(self):
-        self._reader.join(5)
-        if not self._reader.is_alive():
-            self._popen.stdout.close()
-
-    def tail(self, count=5):
-        return " | ".join(list(self.lines)[-count:])
-
-
-def run_to_end(argv, *, timeout_seconds, cwd=None, env=None, processors=None):
-    """Runs a program and returns its lines; BenchError with its last lines when it fails."""
-    lines = []
-    child = Child(argv, cwd=cwd, env=env, on_line=lambda _, text: lines.append(text), processors=processors)
-    try:
-        code = child.wait(timeout_seconds)
-    finally:
-        child.kill()
-    if code != 0:
-        raise BenchError(f"{' '.join(argv[:4])}... ended with {code}: {child.tail()}")
-    return lines
-
-
-def parsed(line):
+def parsed(line: str) -> dict[str, Any]:
     """The JSON object of a line; {} when it is something else."""
     try:
         value = json.loads(line)
@@ -137,33 +38,9 @@ def parsed(line):
     return value if isinstance(value, dict) else {}
 
 
-def wait_until(ready, *, timeout_seconds, child=None, what, poll_seconds=0.01):
-    """Polls `ready` until it is true and returns time.monotonic() at that moment."""
-    def is_ready():
-        if ready():
-            return True
-        if child is not None and not child.running():
-            raise BenchError(f"{what}: {child.name} ended early: {child.tail()}")
-        return False
-
-    if not poll(is_ready, timeout_seconds, poll_seconds):
-        last = f": {child.tail(2)}" if child is not None else ""
-        raise BenchError(f"{what}: not ready after {timeout_seconds:.0f} s{last}")
-    return time.monotonic()
-
-
-class MeasuredNode(Node):
-    """A node that fails and stops as a Child does, so that a benchmark can treat ours and a peer's alike."""
-
-    def start(self) -> "MeasuredNode":
-        try:
-            super().start()
-        except (AssertionError, OSError) as error:
-            raise BenchError(str(error)) from error
-        return self
-
-    def stop(self, seconds: float | None = 15) -> None:
-        self.terminate(seconds)
+def wait_until(ready, *, timeout_seconds, what, poll_seconds=0.01):
+    """For test/clients."""
+    wait_for(ready, what, timeout_seconds, poll_seconds)
 
 
 def cpu_seconds(pid):

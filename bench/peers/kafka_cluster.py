@@ -9,9 +9,10 @@ import secrets
 import sys
 
 from harness import ports
+from harness.commands import run
+from harness.sdks import compiled_java
 from lib import warmth
-from lib.packages import cache_directory, compiled_java, require_jars
-from lib.processes import run_to_end, wait_until
+from lib.packages import require_jars
 from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer, cpu_of
 
 VERSION = "4.4.0"
@@ -30,13 +31,9 @@ SECURITY = {
 class KafkaCluster(ReplicatedPeer):
     name = f"Kafka {VERSION} (Java client)"
 
-    def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
-        super().__init__(work, has_small_segments=has_small_segments)
-        self._jars = cache_directory(f"kafka-{VERSION}")
-
     def prepare(self) -> None:
-        require_jars(self._jars, "org.apache.kafka", ("kafka_2.13",), VERSION)
-        compiled_java(PROGRAM, self._jars / "lib")
+        self._jars = require_jars("org.apache.kafka", VERSION, "kafka_2.13")
+        compiled_java(PROGRAM, self._jars)
 
     def warm_up(self, workload: str, quick: bool) -> None:
         processes = [self._client, *self.servers]
@@ -55,7 +52,7 @@ class KafkaCluster(ReplicatedPeer):
         directory = self.folder
         self.make_certificate()
         (directory / "both.pem").write_text((directory / "key.pem").read_text() + (directory / "cert.pem").read_text())
-        java = ["java", *JVM, "-cp", f"{self._jars}/lib/*"]
+        java = ["java", *JVM, "-cp", f"{self._jars}/*"]
         clients = [ports.free_port() for _ in range(REPLICAS)]
         controllers = [ports.free_port() for _ in range(REPLICAS)]
         voters = ",".join(f"{number}@{ports.LOOPBACK}:{port}" for number, port in enumerate(controllers))
@@ -70,12 +67,11 @@ class KafkaCluster(ReplicatedPeer):
                         "controller.listener.names": "CONTROLLER", "log.dirs": directory / str(number), "min.insync.replicas": 2}
             config = directory / f"{number}.properties"
             config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
-            run_to_end([*java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", str(config)], timeout_seconds=START_SECONDS)
+            run(*java, "kafka.tools.StorageTool", "format", "-t", cluster_id, "-c", config, seconds=START_SECONDS)
             configs.append(config)
         for config in configs:
-            self.servers.append(self.spawn([*java, "kafka.Kafka", str(config)]))
+            self.servers.append(self.cluster.start_child([*java, "kafka.Kafka", str(config)]))
         for server, client in zip(self.servers, clients, strict=True):
-            wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=server, what="Kafka",
-                       poll_seconds=0.2)
+            server.wait_for(functools.partial(ports.accepts, client), "Kafka", START_SECONDS, 0.2)
         servers = ",".join(f"{ports.LOOPBACK}:{port}" for port in clients)
-        self.start_load(["java", *JVM, *compiled_java(PROGRAM, self._jars / "lib"), servers])
+        self.start_load(["java", *JVM, *compiled_java(PROGRAM, self._jars), servers])

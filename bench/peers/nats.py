@@ -6,18 +6,17 @@ peer for the synchronous flush.
 """
 
 import functools
-import os
 import re
-import sys
 import time
 
-from harness import ports
-from lib.packages import cache_directory, require_programs
-from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end, wait_until
+from harness import ports, sdks
+from harness.commands import run
+from lib import script
+from lib.packages import require_programs
+from lib.processes import BenchError, cpu_seconds, memory_bytes
 from peers.peer import Peer, main
 
 CLI_VERSION = "v0.5.0"
-BUILD_TIMEOUT_SECONDS = 900
 RUN_TIMEOUT_SECONDS = 300
 SIZES = (100, 1024)
 STREAM_BYTES_MAX = "4GB"
@@ -31,9 +30,8 @@ class Nats(Peer):
 
     def __init__(self, work_directory=None):
         super().__init__(work_directory)
-        self._cli = cache_directory(f"nats-cli-{CLI_VERSION}") / "nats"
+        self._cli = sdks.CACHE / f"nats-cli-{CLI_VERSION}" / "nats"
         self._server = None
-        self._follower = None
         self._port = None
 
     def measurements(self):
@@ -53,44 +51,26 @@ class Nats(Peer):
         if self._cli.exists():
             return
         require_programs({"go": "golang-go"})
-        self._cli.parent.mkdir(parents=True, exist_ok=True)
-        environment = dict(os.environ, GOBIN=str(self._cli.parent))
-        try:
-            run_to_end(["go", "install", "-p", "1", f"github.com/nats-io/natscli/nats@{CLI_VERSION}"],
-                       timeout_seconds=BUILD_TIMEOUT_SECONDS, env=environment)
-        except BenchError as error:
-            raise BenchError(f"the NATS command line {CLI_VERSION} could not be built with "
-                             f"the Go on this machine: {error}") from error
-
-    def stop(self):
-        for child in (self._follower, self._server):
-            if child:
-                child.stop()
-        self._follower = self._server = None
+        sdks.go_install(self._cli.parent, f"github.com/nats-io/natscli/nats@{CLI_VERSION}")
 
     def _launch(self):
         self._port = ports.free_port()
-        directory = self.new_directory("nats")
-        config = os.path.join(directory, "server.conf")
-        with open(config, "w", encoding="utf-8") as file:
-            file.write(f'host: "{ports.LOOPBACK}"\nport: {self._port}\n'
-                       f'jetstream {{ store_dir: "{directory}/store", max_file_store: {SERVER_BYTES_MAX} }}\n')
-        begin = time.monotonic()
-        self._server = Child(["nats-server", "-c", config])
-        ready = wait_until(lambda: ports.accepts(self._port), timeout_seconds=20, child=self._server,
-                           what="nats-server", poll_seconds=0.002)
-        return ready - begin
+        config = self.cluster.folder / "server.conf"
+        config.write_text(f'host: "{ports.LOOPBACK}"\nport: {self._port}\n'
+                          f'jetstream {{ store_dir: "{self.cluster.folder}/store", max_file_store: {SERVER_BYTES_MAX} }}\n')
+        self._server = self.cluster.start_child(["nats-server", "-c", config])
+        self._server.wait_for(lambda: ports.accepts(self._port), "nats-server", 20, 0.002)
+        return time.monotonic() - self._server.started
 
     def _bench_argv(self, words):
         return [str(self._cli), "--no-context", "-s", f"{ports.LOOPBACK}:{self._port}", "bench", "js", *words,
                 "--no-progress"]
 
     def _publish(self, size, mode, clients, count, stream, create=True):
-        return parse_rate(run_to_end(self._bench_argv([
+        return rate_of(self._bench_argv([
             "pub", *mode, stream, "--stream", stream, "--size", f"{size}B", "--msgs", str(count),
             "--clients", str(clients), *(["--batch", str(PIPELINE_DEPTH)] if mode == ["async"] else []),
-            *(["--create", "--storage", "file", "--maxbytes", STREAM_BYTES_MAX] if create else [])]),
-            timeout_seconds=RUN_TIMEOUT_SECONDS))
+            *(["--create", "--storage", "file", "--maxbytes", STREAM_BYTES_MAX] if create else [])]))
 
     def _read(self, size, mode, count, stream):
         return self._bench_argv([mode, "--stream", stream, "--size", f"{size}B", "--msgs", str(count)])
@@ -114,7 +94,7 @@ class Nats(Peer):
         count = 150_000 * (2 if quick else 10)
         self._publish(size, ["async"], 1, count, "bench")
         cpu_before = cpu_seconds(self._server.pid)
-        rate = parse_rate(run_to_end(self._read(size, mode, count, "bench"), timeout_seconds=RUN_TIMEOUT_SECONDS))
+        rate = rate_of(self._read(size, mode, count, "bench"))
         return self._figure(rate, cpu_before, count)
 
     def _end_to_end(self, size, quick):
@@ -123,12 +103,10 @@ class Nats(Peer):
         self._publish(size, ["async"], 1, 1, "bench")  # creates the stream, so that it can be followed
         cpu_before = cpu_seconds(self._server.pid)
         lines = []
-        self._follower = Child(self._read(size, "ordered", count, "bench"),
-                               on_line=lambda _, text: lines.append(text))
-        wait_until(lambda: any("expecting" in line for line in lines), timeout_seconds=20, child=self._follower,
-                   what="nats bench js ordered")
+        follower = self.cluster.start_child(self._read(size, "ordered", count, "bench"), on_line=lambda _, text: lines.append(text))
+        follower.wait_for(lambda: any("expecting" in line for line in lines), "nats bench js ordered", 20)
         sent = self._publish(size, ["async"], 1, count - 1, "bench", create=False)
-        self._follower.wait(RUN_TIMEOUT_SECONDS)
+        follower.wait(RUN_TIMEOUT_SECONDS)
         return self._figure(parse_rate(lines), cpu_before, count, sendRate=sent)
 
     def _figure(self, rate, cpu_before, count, **beside):
@@ -136,6 +114,11 @@ class Nats(Peer):
         memory = memory_bytes(self._server.pid)
         return {"unit": "msg/s", "value": rate, "brokerCpuSecondsPerMillion": cpu / count * 1e6,
                 "rssBytes": memory["rss"], "messages": count, **beside}
+
+
+def rate_of(command):
+    done = run(*command, seconds=RUN_TIMEOUT_SECONDS)
+    return parse_rate((done.stderr + done.stdout).splitlines())
 
 
 def parse_rate(lines):
@@ -148,4 +131,4 @@ def parse_rate(lines):
 
 
 if __name__ == "__main__":
-    sys.exit(main(Nats))
+    script.run(lambda: main(Nats))

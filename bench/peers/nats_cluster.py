@@ -5,12 +5,11 @@
 
 import functools
 import hashlib
-import os
 import pathlib
 
-from harness import ports
-from lib.packages import cache_directory, require_programs
-from lib.processes import run_to_end, wait_until
+from harness import ports, sdks
+from harness.commands import run
+from lib.packages import require_programs
 from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer
 
 SERVER_VERSION = "v2.15.3"
@@ -24,15 +23,14 @@ class NatsCluster(ReplicatedPeer):
 
     def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
         super().__init__(work, has_small_segments=has_small_segments)
-        self._server = cache_directory(f"nats-server-{SERVER_VERSION}") / "nats-server"
+        self._server = sdks.CACHE / f"nats-server-{SERVER_VERSION}" / "nats-server"
         digest = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
-        self._load = cache_directory(f"nats-load-{CLIENT_VERSION}-{digest}") / "load"
+        self._load = sdks.CACHE / f"nats-load-{CLIENT_VERSION}-{digest}" / "load"
 
     def prepare(self) -> None:
         if not self._server.exists():
             require_programs({"go": "golang-go"})
-            run_to_end(["go", "install", f"github.com/nats-io/nats-server/v2@{SERVER_VERSION}"], timeout_seconds=BUILD_SECONDS,
-                       env=dict(os.environ, GOBIN=str(self._server.parent)))
+            sdks.go_install(self._server.parent, f"github.com/nats-io/nats-server/v2@{SERVER_VERSION}")
         if not self._load.exists():
             require_programs({"go": "golang-go"})
             folder = self._load.parent
@@ -40,7 +38,7 @@ class NatsCluster(ReplicatedPeer):
             (folder / "main.go").write_bytes(SOURCE.read_bytes())
             (folder / "go.mod").write_text(f"module load\n\nrequire github.com/nats-io/nats.go {CLIENT_VERSION}\n")
             for words in (("mod", "tidy"), ("build", "-o", str(self._load), ".")):
-                run_to_end(["go", *words], timeout_seconds=BUILD_SECONDS, cwd=folder)
+                run("go", *words, seconds=BUILD_SECONDS, cwd=folder)
 
     def launch(self) -> None:
         self.make_certificate()
@@ -55,6 +53,6 @@ class NatsCluster(ReplicatedPeer):
                               f'authorization {{ users: [{{ user: "{USER[0]}", password: "{USER[1]}", permissions: {permissions} }}] }}\n'
                               f'jetstream {{ store_dir: "{self.folder}/{number}" }}\n'
                               f'cluster {{ name: "bench", listen: "{ports.LOOPBACK}:{route}", routes: [{listed}], {tls} }}\n')
-            self.servers.append(self.spawn([str(self._server), "-c", str(config)]))
-            wait_until(functools.partial(ports.accepts, client), timeout_seconds=START_SECONDS, child=self.servers[-1], what="NATS")
+            self.servers.append(self.cluster.start_child([str(self._server), "-c", str(config)]))
+            self.servers[-1].wait_for(functools.partial(ports.accepts, client), "NATS", START_SECONDS)
         self.start_load([str(self._load), ",".join(f"tls://{ports.LOOPBACK}:{port}" for port in clients)])

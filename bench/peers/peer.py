@@ -2,16 +2,15 @@
 
 import argparse
 import json
-import shutil
+import os
 import sys
 import tempfile
 import time
 import types
 
+from harness.cluster import Cluster
 from lib import figures, machine
-from lib.processes import BenchError
-
-MEASUREMENT_DISK_BYTES = 12 << 30
+from lib.processes import FAILURES, BenchError
 
 
 class Peer:
@@ -25,12 +24,23 @@ class Peer:
     name = ""
     # Warming takes so long that --quick measures this peer once instead of three times.
     slow_to_warm = False
+    disk_bytes = 12 << 30
 
     def __init__(self, work_directory=None):
-        self.work_directory = work_directory or tempfile.gettempdir()
-        self._directories = []
+        self.work_directory = os.path.abspath(work_directory or tempfile.gettempdir())
+        self._cluster = None
         self._kept_name = self._kept_figures = None  # the measurement that is paused
         self._resumed = 0  # time.monotonic(), of the last resume
+
+    @property
+    def cluster(self):
+        """The folder and the processes of the current measurement."""
+        if self._cluster is None:
+            self._cluster = self._new_cluster()
+        return self._cluster
+
+    def _new_cluster(self):
+        return Cluster(parent=self.work_directory)
 
     def measurements(self):
         """{name: function of `quick` that returns the figure, or a generator of figures whose later ones need no
@@ -57,7 +67,7 @@ class Peer:
                 figure = next(self._kept_figures)
             else:
                 self._clear()
-                too_full = machine.require_free_disk(self.work_directory, MEASUREMENT_DISK_BYTES)
+                too_full = machine.require_free_disk(self.work_directory, self.disk_bytes)
                 if too_full:
                     raise BenchError(too_full)
                 machine.settle()
@@ -79,29 +89,24 @@ class Peer:
             self._kept_figures.close()
         self._kept_name = self._kept_figures = None
         self.stop()
-        self._remove_directories()
-
-    def _remove_directories(self):
-        while self._directories:
-            shutil.rmtree(self._directories.pop(), ignore_errors=True)
 
     def pause(self):
         """Halts every process of a measurement that yields figures, so that another side may be measured."""
-        raise NotImplementedError
+        for process in reversed(self.processes()):
+            process.pause()
 
     def resume(self):
-        """Lets them go on."""
-        raise NotImplementedError
+        for process in self.processes():
+            process.resume()
+
+    def processes(self):
+        return [*self.cluster.nodes.values(), *self.cluster.children]
 
     def stop(self):
-        """Ends every process that a measurement started; harmless when there is none."""
-        raise NotImplementedError
-
-    def new_directory(self, purpose):
-        """An empty directory that goes away after the measurement."""
-        path = tempfile.mkdtemp(prefix=f"cafmq-bench-{purpose}-", dir=self.work_directory)
-        self._directories.append(path)
-        return path
+        """Kills every process that a measurement started, and deletes its folder; harmless when there is none."""
+        if self._cluster is not None:
+            self._cluster.close()
+        self._cluster = None
 
     def __enter__(self):
         self.prepare()
@@ -129,21 +134,15 @@ def main(peer_class):
         print("\n".join(peer_class().measurements()))
         return 0
     results, failed = {}, False
-    try:
-        with peer_class(options.work) as peer:
-            description = machine.describe(peer.work_directory)
-            for name in options.only or peer.measurements():
-                print(f"{peer.name}: {name} ...", file=sys.stderr, flush=True)
-                try:
-                    results[name] = peer.measure(name, options.quick)
-                except BenchError as error:
-                    failed = True
-                    print(f"{peer.name}: {name}: {error}", file=sys.stderr)
-    except BenchError as error:
-        print(f"{peer_class.name}: {error}", file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:
-        return 130
+    with peer_class(options.work) as peer:
+        description = machine.describe(peer.work_directory)
+        for name in options.only or peer.measurements():
+            print(f"{peer.name}: {name} ...", file=sys.stderr, flush=True)
+            try:
+                results[name] = peer.measure(name, options.quick)
+            except FAILURES as error:
+                failed = True
+                print(f"{peer.name}: {name}: {error}", file=sys.stderr)
     if options.json == "-":
         print(json.dumps({"machine": description, "peer": peer_class.name, "figures": results}, indent=2))
     else:

@@ -7,12 +7,13 @@ what all clients sent meanwhile with one sync. `everysec` is the peer of the asy
 
 import csv
 import functools
-import sys
 import time
 
 from harness import ports
+from harness.commands import call
+from lib import script
 from lib.packages import require_programs
-from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end, wait_until
+from lib.processes import BenchError, cpu_seconds, memory_bytes
 from peers.peer import Peer, main
 
 SIZES = (100, 1024)
@@ -40,20 +41,13 @@ class Redis(Peer):
     def prepare(self):
         require_programs({"redis-server": "redis-server", "redis-benchmark": "redis-tools"})
 
-    def stop(self):
-        if self._server:
-            self._server.stop()
-            self._server = None
-
     def _launch(self, fsync):
         self._port = ports.free_port()
-        begin = time.monotonic()
-        self._server = Child([
-            "redis-server", "--bind", ports.LOOPBACK, "--port", str(self._port), "--dir", self.new_directory("redis"),
+        self._server = self.cluster.start_child([
+            "redis-server", "--bind", ports.LOOPBACK, "--port", self._port, "--dir", self.cluster.folder,
             "--appendonly", "yes", "--appendfsync", fsync, "--auto-aof-rewrite-percentage", "0", "--save", ""])
-        ready = wait_until(lambda: ports.accepts(self._port), timeout_seconds=20, child=self._server,
-                           what="redis-server", poll_seconds=0.002)
-        return ready - begin
+        self._server.wait_for(lambda: ports.accepts(self._port), "redis-server", 20, 0.002)
+        return time.monotonic() - self._server.started
 
     def _start(self, quick):
         seconds = self._launch("always")
@@ -75,11 +69,8 @@ class Redis(Peer):
                 "rssBytes": memory["rss"], "messages": count}
 
     def _bench(self, size, clients, pipelined, count, stream):
-        lines = run_to_end(
-            ["redis-benchmark", "-h", ports.LOOPBACK, "-p", str(self._port), "-c", str(clients), "-n", str(count),
-             "-P", str(pipelined), "--csv", "XADD", stream, "*", "f", "x" * size],
-            timeout_seconds=RUN_TIMEOUT_SECONDS)
-        return parse_csv(lines)
+        return parse_csv(call("redis-benchmark", "-h", ports.LOOPBACK, "-p", self._port, "-c", clients, "-n", count, "-P", pipelined,
+                              "--csv", "XADD", stream, "*", "f", "x" * size, seconds=RUN_TIMEOUT_SECONDS).splitlines())
 
 
 def parse_csv(lines):
@@ -91,4 +82,4 @@ def parse_csv(lines):
 
 
 if __name__ == "__main__":
-    sys.exit(main(Redis))
+    script.run(lambda: main(Redis))

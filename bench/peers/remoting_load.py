@@ -3,11 +3,10 @@
 Nearly all of the machine is left to the broker. RocketMQ's own clients send the same requests.
 """
 
-import json
 import socket
-import struct
 import time
 
+from harness.remoting import Request
 from lib.processes import BenchError
 
 SEND_MESSAGE_V2 = 310
@@ -18,9 +17,7 @@ READ_BYTES = 1 << 20
 def _request(topic, queue, size):
     fields = {"a": "writers", "b": topic, "c": "TBW102", "d": "4", "e": str(queue), "f": "0",
               "g": str(int(time.time() * 1000)), "h": "0", "i": "WAIT\x01true\x02", "j": "0", "k": "false", "m": "false"}
-    header = json.dumps({"code": SEND_MESSAGE_V2, "language": "OTHER", "version": 501, "opaque": queue, "flag": 0,
-                         "extFields": fields}, separators=(",", ":")).encode()
-    return struct.pack(">II", 4 + len(header) + size, len(header)) + header + b"x" * size
+    return Request(SEND_MESSAGE_V2, fields, b"x" * size).encode(opaque=queue, language="OTHER", version=501)
 
 
 def whole_frames(data):

@@ -5,15 +5,16 @@
 
 import contextlib
 import os
-import pathlib
-import tempfile
 import threading
 import time
 from collections.abc import Iterable, Iterator
 from typing import Any, Self
 
+from harness.cluster import Cluster
+from harness.commands import run
+from harness.process import Process
 from lib import machine
-from lib.processes import BenchError, Child, cpu_seconds, parsed, run_to_end, wait_until
+from lib.processes import BenchError, cpu_seconds, parsed
 
 REPLICAS = 3
 SIZE = 1024
@@ -44,8 +45,8 @@ def message_count(workload: str, quick: bool) -> int:
 
 
 @contextlib.contextmanager
-def freezing(follower: Child | None) -> Iterator[None]:
-    def freeze(server: Child) -> None:
+def freezing(follower: Process | None) -> Iterator[None]:
+    def freeze(server: Process) -> None:
         server.pause()
         time.sleep(FROZEN_SECONDS)
         server.resume()
@@ -72,7 +73,7 @@ def figure_of(result: dict[str, Any], rate: int) -> Figure:
     return {"unit": "ms", "value": result["p99Ms"], **{key: result[key] for key in ("p999Ms", "maxMs", "sendMaxMs")}}
 
 
-def cpu_of(servers: Iterable[Child]) -> float:
+def cpu_of(servers: Iterable[Process]) -> float:
     return float(sum(cpu_seconds(one.pid) for one in servers))
 
 
@@ -84,10 +85,9 @@ class Side:
     warm_up_seconds_max = 900  # of each workload, with Apache's Java clients
 
     def __init__(self, work: str) -> None:
-        self.servers: list[Child] = []
+        self.servers: list[Process] = []
         self.cold: dict[str, float] = {}  # the workloads whose warm-up reached its limit, with the JIT compilers' last share
         self._work = work
-        self._cleanup = contextlib.ExitStack()
         self._warm: set[str] = set()
 
     def prepare(self) -> None:
@@ -111,28 +111,23 @@ class Side:
         machine.settle()
         return self.run(workload, quick)
 
-    def spawn(self, command: list[str], **options: Any) -> Child:
-        child = Child(command, cwd=self.folder, **options)
-        self._cleanup.callback(child.kill)  # the stores are thrown away
-        return child
-
     def make_certificate(self) -> None:
         """cert.pem and key.pem, for loopback."""
-        run_to_end(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node", "-addext",
-                    "subjectAltName=IP:127.0.0.1,DNS:localhost", "-out", "cert.pem", "-keyout", "key.pem"],
-                   timeout_seconds=START_SECONDS, cwd=self.folder)
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=node", "-addext",
+            "subjectAltName=IP:127.0.0.1,DNS:localhost", "-out", "cert.pem", "-keyout", "key.pem", cwd=self.folder)
 
     def __enter__(self) -> Self:
         if problem := machine.require_free_disk(self._work, DISK_BYTES):
             raise BenchError(problem)
-        with self._cleanup as cleanup:
-            self.folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="cafmq-bench-", dir=self._work)))
+        with contextlib.ExitStack() as failing:
+            self.cluster = failing.enter_context(Cluster(parent=self._work))
+            self.folder = self.cluster.folder
             self.launch()
-            self._cleanup = cleanup.pop_all()
+            failing.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._cleanup.close()
+        self.cluster.close()
 
 
 class ReplicatedPeer(Side):
@@ -150,17 +145,17 @@ class ReplicatedPeer(Side):
     def start_load(self, command: list[str]) -> None:
         os.mkfifo(self.folder / "commands")
         self._commands = os.open(self.folder / "commands", os.O_RDWR)
-        self._cleanup.callback(os.close, self._commands)
+        self.cluster.callback(os.close, self._commands)
         self._results: list[Figure] = []
-        self._client = self.spawn([*command, *USER, str(STALL_SEGMENT_BYTES if self.has_small_segments else 0)],
-                                  on_line=lambda _, line: self._results.extend(filter(None, [parsed(line)])))
+        self._client = self.cluster.start_child([*command, *USER, str(STALL_SEGMENT_BYTES if self.has_small_segments else 0)],
+                                                on_line=lambda _, line: self._results.extend(filter(None, [parsed(line)])))
 
     def run(self, workload: str, quick: bool) -> Figure:
         rate = RATES.get(workload, 0)
         line = f"{SIZES.get(workload, SIZE)} {message_count(workload, quick)} {rate} {int(workload != 'pipelined')}\n"
         with freezing(self.servers[self._follower] if workload == "stalls" else None):
             os.write(self._commands, line.encode())
-            wait_until(lambda: self._results, timeout_seconds=RUN_SECONDS, child=self._client, what=workload, poll_seconds=0.1)
+            self._client.wait_for(lambda: self._results, workload, RUN_SECONDS, 0.1)
         result = self._results.pop()
         self._follower = result["follower"]
         return figure_of(result, rate)

@@ -7,17 +7,17 @@ programs stay as they are, paused (SIGSTOP), so that they are warmed once and ge
 """
 
 import functools
-import os
 import pathlib
 import re
-import sys
 import threading
 import time
 
 from harness import ports
+from harness.process import Child
+from lib import script
 from lib.machine import directory_bytes, drop_from_page_cache, settle
-from lib.packages import cache_directory, require_jars
-from lib.processes import APART, SHARED, BenchError, Child, CpuHistory, memory_bytes, wait_until
+from lib.packages import require_jars
+from lib.processes import APART, SHARED, BenchError, CpuHistory, memory_bytes
 from peers import remoting_request
 from peers.peer import Peer, main
 
@@ -50,6 +50,25 @@ FILL_BYTES = {100: 5 * GIB // 4, 1024: 7 * GIB // 2}
 OFF_SECONDS = 4
 # After a pause what was under way has timed out, and its senders wait for three seconds before they go on.
 RESUME_SECONDS = 8
+
+
+@functools.cache
+def jars() -> pathlib.Path:
+    """The servers, the remoting client and the examples."""
+    return require_jars("org.apache.rocketmq", VERSION, *ARTIFACTS)
+
+
+def write_config(file, settings):
+    file.parent.mkdir(exist_ok=True)
+    file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()), encoding="utf-8")
+
+
+def start_java(cluster, home, java_options, main_class, *arguments, folder=None, wrapper=(), on_line=None) -> Child:
+    """A program of `jars()`, or of the jars in `folder`, that keeps its files in `home`."""
+    home.mkdir(exist_ok=True)
+    return cluster.start_child([*wrapper, "java", *java_options, f"-Duser.home={home}", "-cp", f"{folder or jars()}/*", main_class,
+                                *arguments], cwd=home, on_line=on_line,
+                               env=cluster.environment | {"ROCKETMQ_HOME": str(home), "RMQ_PROXY_HOME": str(home)})
 
 
 class RateLines:
@@ -97,11 +116,8 @@ class RocketMq(Peer):
 
     def __init__(self, work_directory=None):
         super().__init__(work_directory)
-        self._jars = cache_directory(f"rocketmq-{VERSION}")
-        self._children = []  # in order of start; ended in the opposite order
         self._name_server = self._broker = None
         self._name_server_port = self._broker_port = None
-        self._home = None
         self._processors = SHARED
 
     def measurements(self):
@@ -130,41 +146,30 @@ class RocketMq(Peer):
         return found
 
     def prepare(self):
-        require_jars(self._jars, "org.apache.rocketmq", ARTIFACTS, VERSION)
+        jars()
 
     def stop(self):
-        while self._children:
-            self._children.pop().stop()
+        super().stop()
         self._name_server = self._broker = None
         self._processors = SHARED
 
-    def pause(self):
-        for child in reversed(self._children):
-            child.pause()
-
-    def resume(self):
-        for child in self._children:
-            child.resume()
-
     # --- servers -----------------------------------------------------------------------------------------------
 
-    def _java(self, main_class, arguments, heap, on_line=None, processors=None):
-        child = Child(["java", *heap, f"-Duser.home={self._home}", "-cp", f"{self._jars}/lib/*", main_class,
-                       *arguments], cwd=self._home, env=dict(os.environ, ROCKETMQ_HOME=self._home), on_line=on_line,
-                      processors=processors)
-        self._children.append(child)
-        return child
+    @property
+    def _home(self):
+        return self.cluster.folder
+
+    def _java(self, main_class, arguments, heap, **options):
+        return start_java(self.cluster, self._home, heap, main_class, *arguments, **options)
 
     def _launch_name_server(self):
-        """Starts the name server in a new home directory; seconds until it served."""
-        self._home = self.new_directory("rocketmq")
+        """Seconds until it served."""
         self._name_server_port = ports.free_port()
         self._write_config("namesrv.conf", {"listenPort": self._name_server_port, "bindAddress": ports.LOOPBACK})
-        begin = time.monotonic()
         self._name_server = self._serve("org.apache.rocketmq.namesrv.NamesrvStartup", "namesrv.conf",
                                         ("-Xms256m", "-Xmx256m"))
-        return wait_until(lambda: ports.accepts(self._name_server_port), timeout_seconds=60, child=self._name_server,
-                          what="the name server") - begin
+        self._name_server.wait_for(lambda: ports.accepts(self._name_server_port), "the name server", 60)
+        return time.monotonic() - self._name_server.started
 
     def _launch(self, flush="ASYNC_FLUSH"):
         """Starts name server and broker on an empty store; seconds each took until it served."""
@@ -178,25 +183,22 @@ class RocketMq(Peer):
             "autoCreateTopicEnable": "true", "defaultTopicQueueNums": QUEUES, "flushDiskType": flush})
         broker_seconds = self._launch_broker()
         remoting_request.create_topic(self._broker_port, TOPIC, QUEUES)
-        wait_until(lambda: remoting_request.has_route(self._name_server_port, TOPIC), timeout_seconds=60,
-                   child=self._broker, what="the route of the topic")
+        self._broker.wait_for(lambda: remoting_request.has_route(self._name_server_port, TOPIC), "the route of the topic", 60)
         return name_server_seconds, broker_seconds
 
     def _launch_broker(self):
         """Seconds from exec until the broker is registered."""
         self._broker = self._serve("org.apache.rocketmq.broker.BrokerStartup", "broker.conf", HEAP)
-        return wait_until(
-            lambda: (ports.accepts(self._broker_port)
-                     and remoting_request.has_broker(self._name_server_port, BROKER_NAME)),
-            timeout_seconds=180, child=self._broker, what="the broker") - self._broker.started
+        self._broker.wait_for(lambda: ports.accepts(self._broker_port) and remoting_request.has_broker(self._name_server_port, BROKER_NAME),
+                              "the broker", 180)
+        return time.monotonic() - self._broker.started
 
     def _serve(self, main_class, file, heap):
         """Starts a server with a configuration file of the home directory."""
-        return self._java(main_class, ["-c", f"{self._home}/{file}"], heap, processors=self._processors.server)
+        return self._java(main_class, ["-c", f"{self._home}/{file}"], heap, wrapper=self._processors.server)
 
     def _write_config(self, name, settings):
-        with open(os.path.join(self._home, name), "w", encoding="utf-8") as file:
-            file.writelines(f"{key}={value}\n" for key, value in settings.items())
+        write_config(self._home / name, settings)
 
     # --- clients -----------------------------------------------------------------------------------------------
 
@@ -204,7 +206,7 @@ class RocketMq(Peer):
         lines = RateLines()
         child = self._java(EXAMPLES + program, [
             "-n", f"{ports.LOOPBACK}:{self._name_server_port}", "-t", TOPIC, "-ri", str(REPORT_SECONDS * 1000),
-            *arguments], HEAP, on_line=lines, processors=self._processors.client)
+            *arguments], HEAP, on_line=lines, wrapper=self._processors.client)
         return Load(child, lines)
 
     def _produce(self, size, command):
@@ -212,7 +214,7 @@ class RocketMq(Peer):
 
     def _follow(self):
         load = self._run_example("Consumer", ["-g", GROUP])
-        wait_until(lambda: load.lines.started, timeout_seconds=60, child=load.child, what="the consumer")
+        load.child.wait_for(lambda: load.lines.started, "the consumer", 60)
         return load
 
     def _windows(self, load, warm_seconds):
@@ -224,9 +226,8 @@ class RocketMq(Peer):
 
     def _line_after(self, load, moment):
         """The first line that came at or after `moment`, which may lie ahead: (time.monotonic(), numbers)."""
-        wait_until(lambda: any(seconds >= moment for seconds, _ in load.lines.rows()),
-                   timeout_seconds=moment - time.monotonic() + FIRST_LINE_TIMEOUT_SECONDS, child=load.child,
-                   what="a figure of RocketMQ's benchmark", poll_seconds=0.05)
+        load.child.wait_for(lambda: any(seconds >= moment for seconds, _ in load.lines.rows()),
+                            "a figure of RocketMQ's benchmark", moment - time.monotonic() + FIRST_LINE_TIMEOUT_SECONDS, 0.05)
         return next(row for row in load.lines.rows() if row[0] >= moment)
 
     def _figure(self, window, cpu, **beside):
@@ -280,18 +281,17 @@ class RocketMq(Peer):
         reader = self._follow()
         writer = self._produce(size, ("BatchProducer", "-b", str(BATCH), "-w", "1"))  # one thread: the disk has an end
         time.sleep(warm_seconds(quick))
-        writer.child.stop()
+        writer.child.terminate()
         log = f"{self._home}/store/commitlog"
         while True:
             remoting_request.set_group(self._broker_port, GROUP, consuming=False)
             time.sleep(OFF_SECONDS)
             full = directory_bytes(log) + FILL_BYTES[size]
             writer = self._produce(size, ("BatchProducer", "-b", "128", "-w", "8"))
-            wait_until(lambda: directory_bytes(log) > full, timeout_seconds=180, child=writer.child,
-                       what="a log to read", poll_seconds=0.2)
-            writer.child.stop()
+            writer.child.wait_for(lambda: directory_bytes(log) > full, "a log to read", 180, 0.2)
+            writer.child.terminate()
             if cold:
-                self._broker.stop(60)
+                self._broker.terminate(60)
                 settle()
                 drop_from_page_cache(f"{self._home}/store")
                 self._launch_broker()
@@ -362,9 +362,8 @@ class RocketMq(Peer):
         empty_seconds = min(first_seconds, self._launch()[1])
         writer = self._produce(1024, ("BatchProducer", "-b", str(BATCH)))
         log = f"{self._home}/store/commitlog"
-        wait_until(lambda: directory_bytes(log) > RECOVERY_LOG_BYTES, timeout_seconds=180, child=writer.child,
-                   what="a log of 1 GB", poll_seconds=0.2)
-        writer.child.stop()
+        writer.child.wait_for(lambda: directory_bytes(log) > RECOVERY_LOG_BYTES, "a log of 1 GB", 180, 0.2)
+        writer.child.terminate()
         self._broker.kill()
         log_bytes = directory_bytes(log)
         settle()
@@ -393,4 +392,4 @@ def warm_seconds(quick):
 
 
 if __name__ == "__main__":
-    sys.exit(main(RocketMq))
+    script.run(lambda: main(RocketMq))

@@ -6,15 +6,15 @@ both members, as with CafMQ. The nodes of a story stay for its next run, since t
 """
 
 import json
-import os
 import pathlib
 import time
 
 import stories
-from harness import ports
-from lib.processes import BenchError, wait_until
+from harness import ports, remoting
+from harness.waiting import wait_for
+from lib.processes import BenchError
 from peers import remoting_request
-from peers.rocketmq import BROKER_NAME, HEAP, QUEUES, TOPIC, RocketMq
+from peers.rocketmq import BROKER_NAME, HEAP, QUEUES, TOPIC, RocketMq, start_java, write_config
 
 CONTROLLER_ELECT_MASTER = 1002
 CONTROLLER_GET_SYNC_STATE_DATA = 1006
@@ -38,7 +38,6 @@ class RocketMqCluster(RocketMq):
         self._settings = {}  # of brokers, by node
         self._broker_ports = {}
         self._controller_port = None
-        self._root = None
         self._layout = None  # of the nodes that run
         self._master_node = self._lost_node = None
 
@@ -52,27 +51,23 @@ class RocketMqCluster(RocketMq):
             self.stop()
             self._build(layout)
         if layout == stories.CONTROLLED:
-            wait_until(lambda: len(self._replicas().get("inSyncReplicas", [])) == 2, timeout_seconds=START_SECONDS,
-                       what="two members in sync", poll_seconds=0.2)
+            wait_for(lambda: len(self._replicas().get("inSyncReplicas", [])) == 2, "two members in sync", START_SECONDS, 0.2)
         self._master_node = self._find_master()
         if layout != self._layout:
             for node in ("a", "b") if layout == stories.TWO_MASTERS else (self._master_node,):
                 remoting_request.create_topic(self._broker_ports[node], TOPIC, QUEUES)
-            wait_until(lambda: remoting_request.has_route(self._name_server_port, TOPIC), timeout_seconds=60,
-                       what="the route of the topic")
+            wait_for(lambda: remoting_request.has_route(self._name_server_port, TOPIC), "the route of the topic", 60, 0.01)
             if layout != stories.TWO_MASTERS:
-                wait_until(lambda: all(self._knows_topic(node) for node in self._broker_ports),
-                           timeout_seconds=START_SECONDS, what="the topic on the slave", poll_seconds=0.2)
+                wait_for(lambda: all(self._knows_topic(node) for node in self._broker_ports), "the topic on the slave", START_SECONDS, 0.2)
             self._layout = layout
         time.sleep(SETTLE_SECONDS)
 
     def _knows_topic(self, node):
         """Slaves fetch the list of topics now and then. Before that they serve no messages of a new one."""
-        topics = pathlib.Path(self._root, node, "store", "config", "topics.json")
+        topics = pathlib.Path(self._home, node, "store", "config", "topics.json")
         return topics.exists() and f'"{TOPIC}"' in topics.read_text(encoding="utf-8")
 
     def _build(self, layout):
-        self._root = self.new_directory("rocketmq-story")
         self._start_name_server(layout == stories.CONTROLLED)
         if layout == stories.TWO_MASTERS:
             self._start_member("a", BROKER_NAME, {"brokerId": 0})
@@ -94,13 +89,11 @@ class RocketMqCluster(RocketMq):
         if with_controller:
             settings |= {"enableControllerInNamesrv": "true", "controllerDLegerGroup": "group1",
                          "controllerDLegerPeers": f"n0-{ports.LOOPBACK}:{self._controller_port}",
-                         "controllerDLegerSelfId": "n0", "controllerStorePath": f"{self._root}/controller"}
+                         "controllerDLegerSelfId": "n0", "controllerStorePath": f"{self._home}/controller"}
         self._run_node("name-server", "org.apache.rocketmq.namesrv.NamesrvStartup", settings, SMALL_HEAP)
-        wait_until(lambda: ports.accepts(self._name_server_port), timeout_seconds=START_SECONDS,
-                   child=self._nodes["name-server"], what="the name server")
+        self._nodes["name-server"].wait_for(lambda: ports.accepts(self._name_server_port), "the name server", START_SECONDS)
         if with_controller:
-            wait_until(lambda: ports.accepts(self._controller_port), timeout_seconds=START_SECONDS,
-                       child=self._nodes["name-server"], what="the controller")
+            self._nodes["name-server"].wait_for(lambda: ports.accepts(self._controller_port), "the controller", START_SECONDS)
 
     def _start_member(self, node, broker, settings):
         port = self._broker_ports[node] = ports.free_port(neighbours=(-2, 1))
@@ -108,7 +101,7 @@ class RocketMqCluster(RocketMq):
             "brokerClusterName": CLUSTER, "brokerName": broker, "brokerIP1": ports.LOOPBACK,
             "brokerIP2": ports.LOOPBACK, "bindAddress": ports.LOOPBACK, "listenPort": port,
             "namesrvAddr": f"{ports.LOOPBACK}:{self._name_server_port}",
-            "storePathRootDir": f"{self._root}/{node}/store", "defaultTopicQueueNums": QUEUES,
+            "storePathRootDir": f"{self._home}/{node}/store", "defaultTopicQueueNums": QUEUES,
             # Idle work that would disturb the clients beside it: a fifth of a core for delayed messages, and one
             # whole core for ten seconds after a start, since the thread that saves these figures does not sleep at first.
             "timerWheelEnable": "false", "transactionMetricFlushInterval": 1000,
@@ -118,24 +111,19 @@ class RocketMqCluster(RocketMq):
     def _run_member(self, node):
         settings = self._settings[node]
         self._run_node(node, "org.apache.rocketmq.broker.BrokerStartup", settings, BROKER_HEAP)
-        wait_until(lambda: (ports.accepts(settings["listenPort"])
-                            and remoting_request.has_broker(self._name_server_port, settings["brokerName"])),
-                   timeout_seconds=START_SECONDS, child=self._nodes[node], what=f"broker {node}")
+        self._nodes[node].wait_for(lambda: (ports.accepts(settings["listenPort"])
+                                            and remoting_request.has_broker(self._name_server_port, settings["brokerName"])),
+                                   f"broker {node}", START_SECONDS)
 
     def _run_node(self, name, main_class, settings, heap):
-        self._home = f"{self._root}/{name}"  # a node's own, as on a machine of its own
-        os.makedirs(self._home, exist_ok=True)
-        self._write_config("node.conf", settings)
-        self._nodes[name] = self._java(main_class, ["-c", f"{self._home}/node.conf"], heap)
+        home = self._home / name  # a node's own, as on a machine of its own
+        write_config(home / "node.conf", settings)
+        self._nodes[name] = start_java(self.cluster, home, heap, main_class, "-c", home / "node.conf")
 
     def _replicas(self):
         """What the controller knows of the members; {} while it knows nothing."""
-        try:
-            code, _, body = remoting_request.ask(self._controller_port, CONTROLLER_GET_SYNC_STATE_DATA, {},
-                                                 json.dumps([BROKER_NAME]).encode())
-        except (OSError, BenchError):
-            return {}
-        return json.loads(body).get("replicasInfoTable", {}).get(BROKER_NAME, {}) if code == 0 and body else {}
+        body = remoting_request.probe(self._controller_port, remoting.request(CONTROLLER_GET_SYNC_STATE_DATA, [BROKER_NAME]), 5)
+        return json.loads(body).get("replicasInfoTable", {}).get(BROKER_NAME, {}) if body else {}
 
     def _find_master(self):
         address = self._replicas().get("masterAddress") if self._controller_port else None
@@ -154,11 +142,8 @@ class RocketMqCluster(RocketMq):
     def hand_over(self):
         successor = next(member["brokerId"] for member in self._replicas()["inSyncReplicas"]
                          if member["brokerAddress"] != f"{ports.LOOPBACK}:{self._broker_ports[self._master_node]}")
-        code, remark, _ = remoting_request.ask(self._controller_port, CONTROLLER_ELECT_MASTER, {
-            "clusterName": CLUSTER, "brokerName": BROKER_NAME, "brokerId": str(successor), "designateElect": "true",
-            "invokeTime": str(int(time.time() * 1000))}, timeout_seconds=30)
-        if code != remoting_request.SUCCESS:
-            raise BenchError(f"the controller refused the hand-over with {code}: {remark}")
+        remoting.must(self._controller_port, CONTROLLER_ELECT_MASTER, clusterName=CLUSTER, brokerName=BROKER_NAME, brokerId=successor,
+                      designateElect="true", invokeTime=int(time.time() * 1000))
 
     def recover(self):
         """Brings back who was lost, since it may have messages that nobody else has."""
@@ -167,8 +152,7 @@ class RocketMqCluster(RocketMq):
         if self._nodes[self._lost_node].running():
             self._nodes[self._lost_node].resume()
             broker = self._settings[self._lost_node]["brokerName"]
-            wait_until(lambda: remoting_request.has_broker(self._name_server_port, broker),
-                       timeout_seconds=START_SECONDS, what=f"broker {self._lost_node}", poll_seconds=0.2)
+            wait_for(lambda: remoting_request.has_broker(self._name_server_port, broker), f"broker {self._lost_node}", START_SECONDS, 0.2)
         else:
             self._run_member(self._lost_node)
         self._lost_node = None
@@ -176,8 +160,6 @@ class RocketMqCluster(RocketMq):
     # --- clients -----------------------------------------------------------------------------------------------
 
     def _client(self, on_line, *words):
-        self._home = f"{self._root}/clients"
-        os.makedirs(self._home, exist_ok=True)
         mode, *rest = words
         return self._java(str(PROGRAM), [mode, f"{ports.LOOPBACK}:{self._name_server_port}", TOPIC, *rest], SMALL_HEAP,
                           on_line=on_line)
@@ -206,8 +188,8 @@ class RocketMqCluster(RocketMq):
             stored = self._stored()
             return stored >= count
 
-        wait_until(is_full, timeout_seconds=120, child=writer.child, what="messages to read", poll_seconds=0.5)
-        writer.child.stop()
+        writer.child.wait_for(is_full, "messages to read", 120, 0.5)
+        writer.child.terminate()
         time.sleep(2)
         return self._stored()
 
@@ -239,8 +221,6 @@ class RocketMqCluster(RocketMq):
     # --- the end -----------------------------------------------------------------------------------------------
 
     def stop(self):
-        while self._children:
-            self._children.pop().kill()  # the stores are thrown away
+        super().stop()
         self._nodes, self._broker_ports, self._lost_node = {}, {}, None
         self._layout = None
-        self._remove_directories()

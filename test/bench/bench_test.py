@@ -11,13 +11,12 @@ import cases
 import performance_page
 import stories
 from comparison import Comparison
-from harness.commands import ROOT
+from harness.commands import ROOT, run
 from lib import figures
-from lib.processes import BenchError, Child, cpu_seconds, memory_bytes, run_to_end
+from lib.processes import BenchError, cpu_seconds, memory_bytes
 from lib.rounds_file import RoundsFile
 from our_deployments import parse_produce_rate
 from ours import CommandLines, Ours
-from peers import remoting_request
 from peers.nats import Nats, parse_rate
 from peers.peer import Peer
 from peers.redis import Redis, parse_csv
@@ -62,7 +61,7 @@ class WarmPeer(Peer):
         return {"warm": self._warm, "once": lambda quick: {"value": 7}}
 
     def _warm(self, quick):
-        self.new_directory("warm")
+        (self.cluster.folder / "store").mkdir()
         self.seen.append("start")
         try:
             for value in (1, 2, 3):
@@ -73,6 +72,7 @@ class WarmPeer(Peer):
             self.seen.append("closed")
 
     def stop(self):
+        super().stop()
         self.seen.append("stop")
 
     def pause(self):
@@ -274,10 +274,7 @@ class ParsingTest(unittest.TestCase):
                          '"XADD s * f xx","59594.76","0.927"'])
         self.assertEqual((row["rps"], row["p50_latency_ms"]), ("59594.76", "0.927"))
 
-    def test_our_ready_line_and_our_result(self):
-        self.assertIsNone(CommandLines.ready("starting"))
-        self.assertIsNone(CommandLines.ready("7"))
-        self.assertEqual(CommandLines.ready('{"event": "ready", "nameServer": "127.0.0.1:9876"}'), "127.0.0.1:9876")
+    def test_our_result(self):
         self.assertEqual(CommandLines.result(['{"messages": 1}', '{"messages": 2}', ""]), {"messages": 2})
         with self.assertRaises(BenchError):
             CommandLines.result(["no JSON"])
@@ -304,17 +301,13 @@ class ProcessesTest(unittest.TestCase):
         self.assertGreater(cpu_seconds("self"), 0)
         self.assertGreater(memory_bytes("self")["rss"], 1 << 20)
 
-    def test_a_program_that_fails_is_told_with_its_last_words(self):
-        with self.assertRaisesRegex(BenchError, "ended with 3: alas"):
-            run_to_end(["sh", "-c", "echo alas; exit 3"], timeout_seconds=10)
 
-    def test_a_program_that_does_not_end_is_killed(self):
-        with self.assertRaisesRegex(BenchError, "had not ended"):
-            run_to_end(["sleep", "60"], timeout_seconds=0.1)
-
-    def test_a_missing_program_is_one_sentence(self):
-        with self.assertRaisesRegex(BenchError, "cannot start no-such-program"):
-            Child(["no-such-program"])
+class ScriptTest(unittest.TestCase):
+    def test_a_missing_program_is_named_with_exit_code_1(self):
+        for name in ("filter", "replication"):
+            said = run(ROOT / "bench" / name, "--program", "/no/such/cafmq", code=1).stderr.strip()
+            self.assertRegex(said.splitlines()[-1], "/no/such/cafmq")
+            self.assertNotIn("Traceback", said)
 
 
 class StoryTest(unittest.TestCase):
@@ -360,8 +353,3 @@ class DeployedTest(unittest.TestCase):
         self.assertNotIn("old", written)
         self.assertEqual(performance_page.with_table(written, [row], "Method."), written)
         self.assertRegex(performance_page.chart([row]), r'(?s)a &lt; b.*width="380".*width="190"')
-
-    def test_a_signature_covers_the_values_in_the_order_of_their_keys_and_the_body(self):
-        # RFC 2202, test case 2 of HMAC-SHA1.
-        fields = remoting_request.signed({"b": "want ", "a": "do ya "}, b"for nothing?", ("what ", "Jefe"))
-        self.assertEqual(fields["Signature"], "7/zfauXrL6LSdBbV8YTfnCWafHk=")
