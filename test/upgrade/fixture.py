@@ -5,20 +5,25 @@ It runs on a shifted clock, so that retention and due times do not depend on the
 
 import contextlib
 import os
+import subprocess
 import time
 from pathlib import Path
 
 from harness import remoting
 from harness.ports import free_port
 from harness.waiting import wait_for
+from remoting_member import RemotingMember
 
 HERE = Path(__file__).resolve().parent
 WRITTEN_AT = 1_704_110_400  # 2024-01-01 12:00 UTC
 ADMIN = ("admin", "admin-secret")
 SHOP = ("shop", "shop-secret")
+LANE_PERIODS = 18
+QUERY_CONSUMER_OFFSET = 14
 # Level 3, on which the first retry waits, lasts an hour, like everything else that is pending in the fixture.
 STORE_SETTINGS = {"storePathRootDir": "store", "mappedFileSizeCommitLog": 1 << 20, "mappedFileSizeConsumeQueue": 6000,
-                  "maxMessageSize": 65536, "maxHashSlotNum": 100, "maxIndexNum": 400, "messageDelayLevel": "1s 5s 1h 2h"}
+                  "maxMessageSize": 65536, "maxHashSlotNum": 100, "maxIndexNum": 400, "messageDelayLevel": "1s 5s 1h 2h",
+                  "cleanResourceInterval": 500}
 
 
 def expect(found, wanted):
@@ -35,12 +40,22 @@ def shifted_environment(seconds_after_writing):
                 FAKETIME_FORCE_MONOTONIC_FIX="0", NO_FAKE_STAT="1", TZ="UTC")
 
 
+def pack(archive, folder, *names):
+    subprocess.run(["tar", "--sort=name", "--owner=0", "--group=0", f"--mtime=@{WRITTEN_AT}", "-C", folder, "-cJf", archive, *names],
+                   check=True)
+
+
+def unpack(archive, folder, *words):
+    subprocess.run(["tar", "-xf", archive, "-C", folder, *words], check=True)
+
+
 class Session:
     """Commands and requests for the running node."""
 
     def __init__(self, cluster, ready):
         self._cluster = cluster
         self.name_server, self.broker = ready["nameServer"], ready["broker"]
+        self._port = ready["brokerPort"]
 
     def cafmq(self, *words, lines=(), statuses=(0,)):
         """The JSON objects that a command prints."""
@@ -54,7 +69,19 @@ class Session:
 
     def request(self, user, code, body=b"", **fields):
         """Sends a signed request of RocketMQ's protocol, and returns the response code."""
-        return remoting.ask(int(self.broker.split(":")[1]), code, body, user, **fields)[0]["code"]
+        return remoting.ask(self._port, code, body, user, **fields)[0]["code"]
+
+    def fetch(self, code, **fields):
+        """The body of the response to a request of the admin."""
+        return remoting.must(self._port, code, b"", ADMIN, **fields)
+
+    def committed(self, group, topic, queue):
+        head, _ = remoting.ask(self._port, QUERY_CONSUMER_OFFSET, b"", ADMIN, consumerGroup=group, topic=topic, queueId=queue,
+                               setZeroIfNotFound="false")
+        return int(head["extFields"]["offset"]) if head["code"] == 0 else head
+
+    def member(self, topic, group, client):
+        return contextlib.closing(RemotingMember(self.broker, ADMIN, topic, group, client))
 
 
 @contextlib.contextmanager

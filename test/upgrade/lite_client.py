@@ -65,10 +65,10 @@ class Connection:
 
 
 class LiteClient:
-    """A member of a lite group. Requests and responses are in protobuf's text format."""
+    """A member of a group. Requests and responses are in protobuf's text format."""
 
-    def __init__(self, address: str, user: tuple[str, str], topic: str, group: str) -> None:
-        self._connection, self._user = Connection(address), user
+    def __init__(self, address: str, user: tuple[str, str], topic: str, group: str, client: str = "fixture") -> None:
+        self._connection, self._user, self._client = Connection(address), user, client
         self._topic, self._group = f'topic {{ name: "{topic}" }}', f'group {{ name: "{group}" }}'
 
     def close(self) -> None:
@@ -81,17 +81,21 @@ class LiteClient:
     def drain(self) -> list[str]:
         """Receives and acknowledges until a receive is empty. Returns the bodies."""
         bodies: list[str] = []
-        while messages := self._receive():
+        while messages := self._receive("batch_size: 8 invisible_duration { seconds: 60 }"):
             for message in messages:
                 bodies += re.findall(r'^  body: "(.*)"$', message, re.M)
                 entry = " ".join(re.findall(r"(?:message_id|receipt_handle): .*", message))
                 self._call("AckMessage", "AckMessageResponse", f"{self._group} {self._topic} entries {{ {entry} }}")
         return bodies
 
-    def _receive(self) -> list[str]:
+    def hold(self) -> list[str]:
+        """Receives one message as a push consumer, without acknowledging it. Returns its body, if there is one."""
+        return re.findall(r'^  body: "(.*)"$', "".join(self._receive("batch_size: 1 auto_renew: true")), re.M)
+
+    def _receive(self, options: str) -> list[str]:
         parts = self._call("ReceiveMessage", "ReceiveMessageResponse", f"""{self._group}
             message_queue {{ {self._topic} id: -1 broker {{ name: "broker-a" }} }}
-            filter_expression {{ type: TAG expression: "*" }} batch_size: 8 invisible_duration {{ seconds: 60 }}
+            filter_expression {{ type: TAG expression: "*" }} {options}
             long_polling_timeout {{ seconds: 1 }}""")
         return [part for part in parts if part.startswith("message")]
 
@@ -101,7 +105,7 @@ class LiteClient:
         signature = hmac.digest(secret.encode(), signed.encode(), "sha1").hex()
         headers = {":method": "POST", ":scheme": "http", ":authority": "localhost",
                    ":path": f"/apache.rocketmq.v2.MessagingService/{method}", "content-type": "application/grpc",
-                   "x-mq-client-id": "fixture", "x-mq-date-time": signed,
+                   "x-mq-client-id": self._client, "x-mq-date-time": signed,
                    "authorization": f"MQv2-HMAC-SHA1 Credential={name}, SignedHeaders=x-mq-date-time, Signature={signature}"}
         encoded = protoc("encode", f"{method}Request", request.encode())
         rest = self._connection.exchange(headers, MESSAGE_HEADER.pack(0, len(encoded)) + encoded)
