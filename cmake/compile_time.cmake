@@ -24,10 +24,14 @@ list(JOIN whole_trees "|" whole_trees)
 set(small_folders "actors/client|actors/gateway|actors/broker/(deferred|message_queue|producer_group|replication)")
 # These files are too few for a unit. They join a folder that reads the same headers: "start of the path=folder". The first match counts.
 set(joined_folders
+    "actors/broker/(topics|registration)/=actors/broker/groups"
     "runtime/metrics/metrics_text=runtime/console"
     "runtime/metrics/=runtime/node"
     "runtime/testing/scenario/cluster/=runtime/testing/scenario/real"
     "test/actors/broker/(lag|lanes|producer_group)/=test/actors/broker/consumer_group"
+    "test/actors/broker/(topics|groups|registration)/=test/actors/broker/dispatch"
+    "test/actors/broker/shared/request_checks=test/actors/broker/dispatch"
+    "actors/broker/shared/request_checks=actors/broker/dispatch"
     "test/runtime/metrics/metrics_text=test/runtime/console"
     "test/runtime/(client|metrics|node)/=test/runtime/admin")
 

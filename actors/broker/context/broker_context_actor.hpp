@@ -1,6 +1,6 @@
 #pragma once
 
-#include <caf/actor_cast.hpp>
+#include <caf/result.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -8,13 +8,38 @@
 #include <map>
 #include <vector>
 
+#include "actors/broker/context/whole_handles.hpp"
 #include "actors/broker/shared/group_map.hpp"
+#include "actors/broker/shared/topic_map.hpp"
+#include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/groups.hpp"
 
 namespace cafmq {
+
+/// What a broker does only while that is its role.
+enum class service : std::uint8_t {
+  writing,    ///< changes of topics, groups and transactions: the master
+  groups,     ///< consumer groups: the master, or who stands in for it
+  reading,    ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
+  looking_up, ///< messages by id or key, and users: all but learners
+  storing,    ///< sends and due messages: the master, in a handover until its groups are closed
+};
+
+using confirmation = std::function<void(const caf::error&)>;
+
+/// Delivers `reply`, or the error.
+template <class Promise, class Reply>
+confirmation deliver_if_confirmed(Promise promise, Reply reply) {
+  return [promise, reply = std::move(reply)](const caf::error& why) mutable {
+    if (why)
+      promise.deliver(why);
+    else
+      promise.deliver(std::move(reply));
+  };
+}
 
 /// The broker, as the classes that run in its actor see it. They have no other access to its state.
 class broker_context {
@@ -29,9 +54,14 @@ public:
   virtual const broker_config& config() const = 0;
   virtual wall_time_ms wall_time() const = 0;
   virtual broker_duty duty() const = 0;
-  virtual bool serves_groups() const = 0;
-  /// Null if there is none. `open_topic` is null also while it is being deleted.
-  virtual const topic_config* find_topic(const topic_name& topic) const = 0;
+  /// Error: is_slave, where the broker does not do this now.
+  virtual caf::error check_role(service wanted) const = 0;
+  virtual broker_handle handle() const = 0;
+  virtual whole_metadata_handle metadata_store() const = 0;
+  /// For a change of topics, groups or settings: waits until the replicas have it.
+  virtual void confirm_definitions(const confirmation& then) const = 0;
+  virtual const topic_map& topics() const = 0;
+  /// Null if there is none, or while it is being deleted.
   virtual const topic_config* open_topic(const topic_name& topic) const = 0;
   virtual const group_map& groups() const = 0;
   /// With the messages that wait for replicas.
@@ -43,6 +73,18 @@ public:
   /// Calls `then` when the queues have passed all earlier sends on to the log.
   virtual void flush_queues(const topic_name& topic, const std::function<void()>& then) const = 0;
 
+  bool serves_groups() const { return !check_role(service::groups); }
+  bool is_master() const {
+    return duty() == broker_duty::leading || duty() == broker_duty::pausing;
+  }
+  /// Null if there is none.
+  const topic_config* find_topic(const topic_name& topic) const { return topics().find(topic); }
+  /// Is this an offset in a topic that is open here, and not in an earlier one of its name?
+  bool is_in_open_topic(const queue_position& position) const {
+    const auto* topic = open_topic(position.queue.topic);
+    const auto created = position.history.topic_created; // 0: the client does not know
+    return topic != nullptr && (created == 0 || created == topic->created);
+  }
   /// Null for an unknown group.
   const group_settings* settings_of(const group_name& group) const { return groups().find(group); }
   /// `stored_end` by queue id. None if there is no such topic.
@@ -55,7 +97,6 @@ public:
   }
 
   caf::scheduled_actor* actor() const { return actor_; }
-  broker_handle handle() const { return caf::actor_cast<broker_handle>(actor_->ctrl()); }
   caf::actor_clock::time_point now() const { return actor_->clock().now(); }
   /// To an actor of this process.
   template <class Handle, class Request>
@@ -64,7 +105,51 @@ public:
   }
   template <class Handle, class Message>
   void send(const Handle& to, Message&& message) const {
-    caf::send_as(caf::actor_cast<caf::actor>(actor_->ctrl()), to, std::forward<Message>(message));
+    static_assert(caf::response_type_unbox<typename Handle::signatures,
+                                           caf::detail::type_list<std::decay_t<Message>>>::valid,
+                  "the receiver does not accept this message");
+    caf::unsafe_send_as(actor_, to, std::forward<Message>(message));
+  }
+  /// The broker gets the message after the delay.
+  template <class Message>
+  void remind(caf::actor_clock::duration_type delay, Message&& message) const {
+    actor_->clock().schedule_message(now() + delay, actor_->ctrl(),
+                                     caf::make_mailbox_element(actor_->ctrl(),
+                                                               caf::make_message_id(), {},
+                                                               std::forward<Message>(message)));
+  }
+  /// Ends an actor that the broker monitors.
+  template <class Handle>
+  void end_child(const Handle& child) const {
+    actor_->demonitor(child.address());
+    actor_->send_exit(child, caf::exit_reason::user_shutdown);
+  }
+
+  /// A handler that calls `take` while the broker provides the service, and else fails with
+  /// is_slave.
+  template <class Owner, class Reply, class Request>
+  auto while_serving(service wanted, Owner* owner,
+                     caf::result<Reply> (Owner::*take)(Request&)) const {
+    return [=, this](Request& request) -> caf::result<Reply> {
+      if (auto refused = check_role(wanted)) return refused;
+      return (owner->*take)(request);
+    };
+  }
+  /// Of the message that the broker is handling.
+  caf::actor_addr sender() const {
+    const auto& from = actor_->current_sender();
+    return from ? from->address() : caf::actor_addr{};
+  }
+  /// Logs the change that the current request asks for.
+  void audit(const std::string& action) const {
+    audit::native_change(actor_->system(), actor_->current_sender(), action);
+  }
+  /// The response to a request that changes nothing, because an earlier one has.
+  template <class Reply>
+  caf::result<Reply> when_confirmed(Reply reply) const {
+    auto response = promise<Reply>();
+    confirm_definitions(deliver_if_confirmed(response, std::move(reply)));
+    return response;
   }
   /// For the request that the broker is handling.
   template <class Reply>

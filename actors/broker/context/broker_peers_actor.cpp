@@ -40,17 +40,16 @@ void broker_peers::link_to(const std::string& address, const on_link& then) {
 template <class Reply, class Request>
 void broker_peers::ask_peer(const broker_name& broker, capability needed, const Request& request,
                             const std::function<void(const caf::expected<Reply>&)>& then) {
-  using peer_handle = typed_handle<Reply(Request)>;
-  const auto ask = [=, this](const peer_handle& to, const std::string& address) {
-    make_request(broker_.actor(), to, peer_request_limit, request)
+  const auto ask = [=, this](const broker_handle& to, const std::string& address) {
+    make_request(broker_.actor(), caf::actor_cast<whole_broker_handle>(to), peer_request_limit,
+                 request)
       .then([=](const Reply& reply) { then(reply); },
             [=, this](const caf::error& why) {
               if (why.category() != error_category) links_.erase(address);
               then(why);
             });
   };
-  if (broker.value == broker_.config().broker_name)
-    return ask(caf::actor_cast<peer_handle>(broker_.handle()), {});
+  if (broker.value == broker_.config().broker_name) return ask(broker_.handle(), {});
   const auto& known = brokers_;
   const auto route = std::ranges::find(known, broker, &broker_route::broker);
   if (route == known.end()) return then(make_error(errc::broker_not_exist, "it is not registered"));
@@ -61,7 +60,7 @@ void broker_peers::ask_peer(const broker_name& broker, capability needed, const 
   link_to(address, [=](const caf::expected<broker_link>& link) {
     if (!link) return then(link.error());
     if (!link->capabilities.has(needed)) return then(make_error(errc::not_supported));
-    ask(caf::actor_cast<peer_handle>(link->handle), address);
+    ask(link->handle, address);
   });
 }
 

@@ -1,31 +1,20 @@
 #include "actors/broker/dispatch/broker_actor.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
 
 #include "actors/broker/dispatch/broker_admin_actor.hpp"
-#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_coordinators_actor.hpp"
 #include "actors/broker/dispatch/broker_definitions_actor.hpp"
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
-#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
-#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
-#include "actors/broker/dispatch/route_watches_actor.hpp"
-#include "actors/rules/change_text.hpp"
 #include "actors/rules/client_software.hpp"
 #include "actors/rules/proxy_drain_request.hpp"
-#include "actors/support/audit_actor.hpp"
 #include "actors/support/behavior_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -47,9 +36,9 @@ std::chrono::milliseconds tick_interval(const broker_config& config) {
 
 void take_tick(pointer self) {
   count_messages(self);
-  keep_registered(self);
-  save_topics_when_due(self);
-  resume_deletions(self);
+  self->state.registration->tend();
+  self->state.topics->save_when_due();
+  self->state.topics->resume_deletions();
   tend_duty(self);
   end_retired_queues(self);
   tend_delays(self);
@@ -76,10 +65,10 @@ void take_down(pointer self, const caf::down_msg& down) {
                " exits, because the actor that ", needed, " died");
     return stop(self, down.reason ? down.reason : caf::error{caf::exit_reason::unknown});
   }
-  if (bury_name_server(self, down.source) || bury_group(self, down.source)
-      || bury_delays(self, down.source) || bury_transactions(self, down.source)
-      || bury_drain(self, down.source) || self->state.peers->forget(down.source)
-      || bury_lag_monitor(self->state, down.source) || bury_reader(self->state, down.source))
+  if (self->state.registration->handle_down(down.source)
+      || self->state.groups->handle_down(down.source) || bury_delays(self, down.source)
+      || bury_transactions(self, down.source) || bury_drain(self, down.source)
+      || self->state.peers->forget(down.source) || bury_reader(self->state, down.source))
     return;
   bury_queue(self, down.source); // last, because it searches all queues
 }
@@ -90,16 +79,7 @@ void begin(pointer self, broker_config& config, broker_parts& parts) {
   if (!parts.gauge)
     parts.gauge = std::make_shared<byte_gauge>(config.store.send_bytes_in_flight_max);
   if (!parts.counters) parts.counters = std::make_shared<broker_counters>();
-  auto on_disk = parts.topics_version;
-  topic_table topics{config, on_disk, std::move(parts.topics), parts.clock()};
-  auto is_saved = topics.version() == on_disk;
-  for (const auto& [name, topic] : topics.by_name())
-    parts.counters->read_queues.set(name, topic.read_queues);
-  broker.topics = make_topic_desk({std::move(topics), is_saved});
   broker.queues = make_queue_desk();
-  broker.groups = make_group_desk(std::move(parts.groups));
-  broker.routes = make_route_desk(config);
-  broker.watched_routes = make_route_watches(config);
   broker.duty = make_duty_desk();
   broker.delays = make_delay_desk();
   broker.transactions = make_transaction_desk();
@@ -130,11 +110,6 @@ auto while_serving(pointer self, service wanted, caf::result<Reply> (*take)(poin
 
 caf::result<layout_report> report_layout(pointer self, const get_layout& request) {
   return self->state.layouts->report(request);
-}
-
-caf::result<group_deleted> take_group_deletion(pointer self, const delete_group& request) {
-  audit::native_change(self->system(), self->current_sender(), change_text(request));
-  return remove_group(self, request);
 }
 
 caf::result<message_recalled> take_topic_recall(pointer self, const recall_in_topic& request) {
@@ -173,80 +148,74 @@ caf::result<access_answer> take_access(pointer self, access_request& request) {
 }
 
 caf::result<retention_done> pass_to_log(pointer self, const run_retention& request) {
-  using retaining_log = typed_handle<retention_done(run_retention)>;
-  return self->delegate(caf::actor_cast<retaining_log>(self->state.parts.commit_log), request);
+  return self->delegate(log_of(self->state), request);
 }
 
-template <class... Others>
-inbox::behavior_type broker_handlers(pointer self, Others... others) {
-  return checked_behavior<inbox>(
+template <class... Handlers>
+auto behavior_of(Handlers... handlers) {
+  return checked_behavior<caf::typed_actor<caf::deduce_mpi_t<Handlers>...>>(std::move(handlers)...);
+}
+
+/// Tries the parts in their order. Each clause of `inbox` must have a handler in exactly one.
+template <class... Parts>
+inbox::behavior_type join_behaviors(Parts... parts) {
+  detail::require_same_clauses(
+    inbox::signatures{}, typename caf::detail::tl_concat<typename Parts::signatures...>::type{});
+  caf::behavior::impl_ptr all;
+  for (const auto& part : {parts.unbox().as_behavior_impl()...})
+    all = all ? all->or_else(part) : part;
+  auto result = inbox::behavior_type::make_empty_behavior();
+  result.unbox() = caf::behavior{std::move(all)};
+  return result;
+}
+
+auto message_behavior(pointer self) {
+  return behavior_of(
     [=](send_batch& batch) { return take_send(self, batch); },
     [=](send_oneway& oneway) { take_oneway(self, oneway); },
     while_serving(self, service::reading, take_pull),
+    while_serving(self, service::groups, take_pop),
     while_serving(self, service::writing, take_return),
-    while_serving(self, service::writing, take_reset),
     while_serving(self, service::reading, ask_bounds),
     while_serving(self, service::reading, ask_offset),
-    while_serving(self, service::groups, join_consumers),
-    while_serving(self, service::groups, leave_consumers),
-    [=](const release_queues& notice) { take_release(self, notice); },
-    while_serving(self, service::groups, take_commit),
-    while_serving(self, service::groups, ask_offsets),
-    while_serving(self, service::groups, take_lock), while_serving(self, service::groups, take_pop),
-    while_serving(self, service::groups, take_settling),
     while_serving(self, service::groups, take_lite_sync),
     while_serving(self, service::groups, take_lite_pop),
-    while_serving(self, service::groups, take_reclaim),
-    [=](const group_skipped& news) { take_skipped(self, news); },
-    while_serving(self, service::writing, take_group_configuration),
-    [=](const unlock_queues& notice) { take_unlock(self, notice); },
-    while_serving(self, service::writing, join_producers),
-    while_serving(self, service::writing, join_producers_as_user),
-    while_serving(self, service::writing, leave_producers),
-    while_serving(self, service::writing, change_topic),
-    while_serving(self, service::writing, remove_topic),
-    [=](const get_topic_configs& query) { return list_configs(self, query); },
-    [=](const get_topic_stats& query) { return stats_of(self, query); },
-    while_serving(self, service::groups, take_list), while_serving(self, service::groups, describe),
-    while_serving(self, service::writing, take_group_deletion),
-    while_serving(self, service::looking_up, view),
-    while_serving(self, service::looking_up, find_by_key),
-    while_serving(self, service::writing, take_recall),
-    while_serving(self, service::writing, find_scheduled),
-    while_serving(self, service::writing, change_group),
-    while_serving(self, service::writing, take_endings),
-    while_serving(self, service::writing, list_open),
-    while_serving(self, service::writing, take_check),
-    while_serving(self, service::writing, take_producer_search),
-    [=](const get_broker_status& query) { return status(self, query); },
-    [=](const get_traffic& request) { return list_traffic(self, request); },
-    [=](const get_settings&) { return settings_in_force(self->state); },
-    [=](access_request& request) { return take_access(self, request); },
-    [=](const watch_topics& wanted) { take_watch(self, wanted); },
-    [=](const topic_route_changed& news) { take_route(self, news.route); },
     while_serving(self, service::storing, take_due),
-    [=](const get_group_settings& request) { return list_settings(self, request); },
-    [=](const get_recent_traffic& request) { return traffic_of(self, request); },
-    [=](const get_group_config& request) { return config_of(self->state, request.group); },
-    [=](const run_retention& request) { return pass_to_log(self, request); },
-    [=](const change_settings& wanted) { return take_settings(self, wanted); },
-    [=](const reload_settings& wanted) { return take_settings(self, wanted); },
-    while_serving(self, service::writing, report_drain),
-    while_serving(self, service::writing, adopt_from_drained),
-    while_serving(self, service::writing, adopt_group_of_drained),
-    [=](drain_progressed& news) { take_progress_of_drain(self, news); },
-    [=](prepare_stop) { return count_owed(self); },
-    [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
-    [=](accept_tunnels) { adopt_tunnel_host(self); },
-    [=](const producer_group_empty& idle) { end_producer_group(self, idle); },
-    [=](tick) { take_tick(self); }, others...);
+    while_serving(self, service::writing, take_endings),
+    while_serving(self, service::reading, grant_read),
+    [=](const check_barrier& request) { return self->state.layouts->check(request); },
+    [=](send_ordered& request) {
+      request.batch.layout = request.layout;
+      return take_send(self, request.batch);
+    });
 }
 
-inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
-  make_safe(self);
-  begin(self, config, parts);
-  return broker_handlers(
-    self, // with those for other nodes
+auto control_behavior(pointer self) {
+  return behavior_of([=](const get_topic_stats& query) { return stats_of(self, query); },
+                     while_serving(self, service::looking_up, view),
+                     while_serving(self, service::looking_up, find_by_key),
+                     while_serving(self, service::writing, take_recall),
+                     while_serving(self, service::writing, find_scheduled),
+                     while_serving(self, service::writing, list_open),
+                     [=](const get_broker_status& query) { return status(self, query); },
+                     [=](const get_traffic& request) { return list_traffic(self, request); },
+                     [=](const get_settings&) { return settings_in_force(self->state); },
+                     [=](access_request& request) { return take_access(self, request); },
+                     [=](const get_recent_traffic& request) { return traffic_of(self, request); },
+                     [=](const run_retention& request) { return pass_to_log(self, request); },
+                     [=](const change_settings& wanted) { return take_settings(self, wanted); },
+                     [=](const reload_settings& wanted) { return take_settings(self, wanted); },
+                     while_serving(self, service::writing, report_drain),
+                     while_serving(self, service::writing, adopt_from_drained),
+                     [=](drain_progressed& event) { take_progress_of_drain(self, event); },
+                     [=](prepare_stop) { return count_owed(self); },
+                     [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
+                     [=](accept_tunnels) { adopt_tunnel_host(self); },
+                     [=](tick) { take_tick(self); });
+}
+
+auto cluster_behavior(pointer self) {
+  return behavior_of(
     [=](const follow_log& request) { return serve_copy<followed_log>(self, request); },
     [=](const copy_log& request) { return serve_copy<log_piece>(self, request); },
     [=](const get_records& request) { return serve_copy<log_piece>(self, request); },
@@ -258,46 +227,41 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     [=](learner_request& request) { return serve_learner(self, request); },
     [=](const change_duty& wanted) { return take_duty(self, wanted); },
     [=](const take_metadata& request) { return take_copy(self, request); },
-    [=](const merge_progress& theirs) { merge_into_groups(self, theirs); },
-    [=](delay_locks delay) { self->state.groups->locks_from = self->clock().now() + delay.time; },
     [=](metadata_learned& learned) { learn(self, std::move(learned)); },
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
-    [=](const retention_applied& done) { self->send(history_of(self->state), done); },
+    [=](const retention_applied& done) { self->send(metadata_of(self->state), done); },
     [=](const get_definitions& request) { return definitions_of(self, request); },
     while_serving(self, service::writing, take_topic_recall),
     while_serving(self, service::groups, report_layout),
-    while_serving(self, service::groups, report_lanes),
-    while_serving(self, service::groups, report_lag),
-    while_serving(self, service::groups, snapshot_lag),
-    while_serving(self, service::groups, find_group),
-    while_serving(self, service::groups, list_broadcasters),
-    while_serving(self, service::writing, take_topic_removal),
-    [=](const unlisted_topic_claimed& by) { self->state.groups->used.add_all(by.group); },
-    [=](const get_lag_facts& from) { return list_lag_facts(self->state, from); },
     [](const posted_task& task) { task.run(); },
-    [=](const filters_due& due) { save_filters(self, due.group); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
-    while_serving(self, service::reading, grant_read),
-    [=](const check_barrier& request) { return self->state.layouts->check(request); },
     [=](const exchange_demands& request) { return take_demand(self, request); },
-    [=](send_ordered& request) {
-      request.batch.layout = request.layout;
-      return take_send(self, request.batch);
-    },
-    [=](const probe_replica& probe) { return answer_probe(self, probe); },
     [=](const get_store_findings&) { return list_findings(self); },
     [=](const layout_reminder& due) { self->state.layouts->take_reminder(due); },
     [=](const describe_election& query) { return own_election(self->state, query); },
     [=](const describe_log& request) -> caf::result<log_description> {
-      return self->delegate(history_of(self->state), request);
+      return self->delegate(metadata_of(self->state), request);
     });
+}
+
+inbox::behavior_type broker_actor(pointer self, broker_config config, broker_parts parts) {
+  make_safe(self);
+  begin(self, config, parts);
+  const auto& broker = self->state;
+  auto& groups = *broker.groups;
+  // A message is compared with one handler after the other, so the frequent ones come first.
+  return join_behaviors(message_behavior(self), groups.consumers().behavior(),
+                        cluster_behavior(self), groups.producers().behavior(),
+                        control_behavior(self), groups.catalog().behavior(),
+                        groups.reports().behavior(), broker.topics->behavior(),
+                        broker.registration->behavior(), broker.registration->watches().behavior());
 }
 
 } // namespace
 
 void front_door::stop(pointer self, caf::error why) {
   auto& broker = self->state;
-  unregister(self);
+  broker.registration->unregister(broker.stops_owing && broker.context->is_master());
   auto refusal =
     make_error(errc::service_not_available, "broker " + broker.config.broker_name + " is stopping");
   end_duty(self, refusal);
@@ -305,8 +269,8 @@ void front_door::stop(pointer self, caf::error why) {
   end_delays(self);
   end_transaction_actor(self);
   end_held_sends(self, refusal);
-  end_topic_changes(self, refusal);
-  end_groups(self, refusal);
+  self->state.topics->end_changes(refusal);
+  self->state.groups->end(refusal);
   end_readers(self);
   end_all_queues(self);
   broker.parts = {}; // its handles hold the actors that hold this one
@@ -315,8 +279,7 @@ void front_door::stop(pointer self, caf::error why) {
 
 broker_handle spawn_broker(caf::actor_system& system, broker_config config, broker_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<broker_handle>(
-    spawn_in(home, system, broker_actor, std::move(config), std::move(parts)));
+  return spawn_in(home, system, broker_actor, std::move(config), std::move(parts));
 }
 
 } // namespace cafmq

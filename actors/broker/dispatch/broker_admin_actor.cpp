@@ -6,13 +6,9 @@
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_retries_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
-#include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/store_findings.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
@@ -87,21 +83,9 @@ void search_on(pointer self, const std::shared_ptr<key_search>& search) {
 
 } // namespace
 
-caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query) {
-  auto& broker = self->state;
-  if (const auto& all = topics_of(broker).by_name(); query.topic.value.empty())
-    return broker.listing_worker.respond<topic_configs>(
-      self, all.size(), [all] { return topic_configs{topics_in(all)}; });
-  const auto* topic = open_topic(broker, query.topic);
-  if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
-  topic_configs found{{*topic}};
-  found.topics.front().topic = query.topic; // light queues share theirs
-  return found;
-}
-
 caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
   auto& broker = self->state;
-  const auto* topic = open_topic(broker, query.topic);
+  const auto* topic = broker.topics->find_open(query.topic);
   if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
   const auto count = std::min(std::max({topic->read_queues, topic->write_queues, query.queues_min}),
                               topic_queues_max);
@@ -140,12 +124,12 @@ caf::result<found_messages> find_by_key(pointer self, const query_messages& quer
   if (query.topic.value.empty()) {
     auto promise = self->make_response_promise<found_messages>();
     const auto search =
-      std::make_shared<key_search>(key_search{bounded, topics_of(broker).by_name(), promise});
+      std::make_shared<key_search>(key_search{bounded, broker.topics->table().by_name(), promise});
     search->unasked_end = search->topics.end();
     search_on(self, search);
     return promise;
   }
-  const auto* topic = open_topic(broker, query.topic);
+  const auto* topic = broker.topics->find_open(query.topic);
   if (auto missing = check_queue(broker.config, topic, query.topic, {0})) return missing;
   bounded.wants_latest = query.count_max == 1 && is_compacted(*topic);
   return self->delegate(broker.parts.cold_reader, bounded);
@@ -166,7 +150,8 @@ caf::result<broker_traffic> list_traffic(pointer self, const get_traffic& reques
 
 recent_traffic traffic_of(pointer self, const get_recent_traffic& query) {
   if (query.kind == get_recent_traffic::returned)
-    return {count_send_backs(self, query.group, query.topic)};
+    return {self->state.groups->catalog().send_backs().counts(query.group, query.topic,
+                                                              self->clock().now())};
   const auto topic = self->state.parts.counters->topics.find(query.topic);
   if (!topic) return {};
   const auto flow =
@@ -195,9 +180,9 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
   count_messages(self);
   result.messages_in = broker.messages_in.counts(self->clock().now());
   result.messages_out = broker.messages_out.counts(self->clock().now());
-  result.topics = static_cast<std::int32_t>(topics_of(broker).size());
+  result.topics = static_cast<std::int32_t>(broker.topics->table().size());
   result.queues = living_queues(broker);
-  result.groups = known_groups(broker);
+  result.groups = static_cast<std::int32_t>(broker.groups->catalog().all().size());
   result.work = broker.parts.counters->work();
   if (broker.parts.machine) result.machine = broker.parts.machine();
   auto promise = self->make_response_promise<broker_status>();
@@ -205,7 +190,7 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
     result.store = store;
     const auto& hides = self->state.parts.hides_messages;
     result.store.hides_messages = !self->state.config.drain_to.empty() && hides && hides();
-    if (auto refused = refused_because(self->state); !refused.empty()) {
+    if (auto refused = self->state.registration->refusal(); !refused.empty()) {
       result.store.accepts_messages = false;
       result.store.refusal = std::move(refused);
     }
@@ -230,7 +215,7 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
 
 caf::result<store_findings> list_findings(pointer self) {
   auto promise = self->make_response_promise<store_findings>();
-  make_request(self, caf::actor_cast<broker_handle>(self), caf::infinite, get_broker_status{})
+  make_request(self, broker_handle{self}, caf::infinite, get_broker_status{})
     .then(
       [=](const broker_status& own) mutable {
         store_findings all{findings_of(own.store)};

@@ -11,7 +11,6 @@
 
 namespace cafmq::front_door {
 
-caf::result<topic_configs> list_configs(pointer self, const get_topic_configs& query);
 caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query);
 caf::result<found_messages> view(pointer self, const view_message& query);
 caf::result<found_messages> find_by_key(pointer self, const query_messages& query);

@@ -4,8 +4,11 @@
 
 namespace cafmq::front_door {
 
-/// Makes `state::lanes` and `state::layouts`, and what they need. Pre: the topics and groups are
-/// loaded.
+/// Creates the classes that run in the broker's actor, and connects their ports. It moves the
+/// stored topics and groups out of `state::parts`.
 void begin_coordinators(pointer self);
+
+/// The topic was created, changed or removed, or the broker's permission has changed.
+void apply_topic_change(pointer self, const topic_name& topic);
 
 } // namespace cafmq::front_door

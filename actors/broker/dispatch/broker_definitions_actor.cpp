@@ -3,8 +3,6 @@
 #include <utility>
 
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "config/settings_overlay.hpp"
 #include "messages/codec/group_json.hpp"
@@ -36,9 +34,13 @@ struct definitions_snapshot {
 
 definitions_snapshot snapshot_of(const state& broker) {
   if (duty_of(broker) != broker_duty::leading) return {broker.config, broker.started_at};
-  return {broker.config,          broker.started_at,     true,
-          topics_of(broker),      closed_topics(broker), broker.groups->on_disk,
-          broker.groups->revision};
+  return {broker.config,
+          broker.started_at,
+          true,
+          broker.topics->table(),
+          broker.topics->closed_topics(),
+          broker.groups->catalog().all(),
+          broker.groups->catalog().revision()};
 }
 
 bool refresh_settings(const definitions_snapshot& broker, broker_definitions& known) {

@@ -1,6 +1,5 @@
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <utility>
@@ -9,7 +8,6 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/delay_rules.hpp"
 #include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/log.hpp"
@@ -29,8 +27,7 @@ void tend_delays(pointer self) {
   for (std::size_t i = 0; i < desk.deliverers.size(); ++i) {
     auto& one = desk.deliverers[i];
     if (one) continue;
-    one = broker.parts.make_delays[i](self->system(), caf::actor_cast<delay_host_handle>(self),
-                                      delivery_mode_of(broker));
+    one = broker.parts.make_delays[i](self->system(), self, delivery_mode_of(broker));
     self->monitor(one);
   }
   update_delivery_mode(self);
@@ -47,12 +44,9 @@ void end_delays(pointer self) {
   auto& desk = *self->state.delays;
   auto former = std::exchange(desk, {});
   desk.generation = former.generation + 1;
-  former.deliverers.push_back(caf::actor_cast<caf::actor>(former.mover));
-  for (const auto& one : former.deliverers) {
-    if (!one) continue;
-    self->demonitor(one.address());
-    self->send_exit(one, caf::exit_reason::user_shutdown);
-  }
+  for (const auto& one : former.deliverers)
+    if (one) self->state.context->end_child(one);
+  if (former.mover) self->state.context->end_child(former.mover);
 }
 
 bool bury_delays(pointer self, const caf::actor_addr& who) {
@@ -134,7 +128,7 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
                       && find_property(copy.properties, property::unique_key) == key;
     });
     if (is_delivered) return fail_for(key + " was already delivered");
-    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, due)
+    make_request(self, delay_host_handle{self}, caf::infinite, due)
       .then([=](const send_receipt&) mutable { promise.deliver(answer); }, fail);
   };
   auto look_for_copies = [=](const delayed_count& open) mutable {
@@ -168,7 +162,7 @@ void recall_by_name(pointer self, const recall_message& wish,
   due.batch.drafts =
     byte_block{recall_of(wish.topic.value, wish.unique_key, wish.due + margin, now)};
   tell_used(self, timer_level);
-  make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite, std::move(due))
+  make_request(self, delay_host_handle{self}, caf::infinite, std::move(due))
     .then(
       [=](const send_receipt&) mutable {
         promise.deliver(message_recalled{wish.topic, wish.due});
@@ -188,7 +182,7 @@ caf::result<message_recalled> take_recall(pointer self, const recall_message& wi
                       "broker " + self->state.config.broker_name + " moves its timers to "
                         + (target.empty() ? self->state.config.drain_to : target)
                         + "; use cafmq message recall " + wish.unique_key);
-  if (wish.due > 0 && open_topic(self->state, wish.topic) == nullptr)
+  if (wish.due > 0 && self->state.topics->find_open(wish.topic) == nullptr)
     return make_error(errc::topic_not_exist, "topic " + wish.topic.value + " does not exist");
   auto promise = self->make_response_promise<message_recalled>();
   const auto& broker = self->state;
@@ -226,10 +220,10 @@ caf::result<scheduled_page> find_scheduled(pointer self, const list_scheduled& w
     return make_error(errc::system_busy,
                       "the broker is not delivering scheduled messages now; try again");
   const auto& store = self->state.config.store;
-  return self->delegate(caf::actor_cast<typed_handle<scheduled_page(search_scheduled)>>(deliverer),
-                        search_scheduled{wanted, store.message_index_enable
-                                                   ? std::min(store.max_msgs_num_batch, indexed_max)
-                                                   : 0});
+  return self->make_response_promise<scheduled_page>().delegate(
+    deliverer, search_scheduled{wanted, store.message_index_enable
+                                          ? std::min(store.max_msgs_num_batch, indexed_max)
+                                          : 0});
 }
 
 } // namespace cafmq::front_door

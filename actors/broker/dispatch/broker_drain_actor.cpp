@@ -5,12 +5,8 @@
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/drain_rules.hpp"
 #include "actors/rules/group_rules.hpp"
@@ -48,15 +44,14 @@ void tend_drain(pointer self) {
   const bool is_wanted = !target.empty() && duty_of(broker) == broker_duty::leading;
   if (own_drain.actor && (!is_wanted || own_drain.status.target.value != target)) {
     end_drain(self);
-    announce_topics(self);
+    self->state.registration->announce_topics();
     update_delivery_mode(self);
   }
   if (!is_wanted) own_drain.began_here = duty_of(broker) == broker_duty::leading;
   if (!is_wanted || own_drain.actor || !broker.parts.make_drain) return;
   own_drain.status = {.phase = drain_phase::preparing, .target = {target}};
-  own_drain.actor =
-    broker.parts.make_drain(self->system(), broker.config, caf::actor_cast<drain_host_handle>(self),
-                            broker.parts.connector, drain_scope::everything);
+  own_drain.actor = broker.parts.make_drain(self->system(), broker.config, self,
+                                            broker.parts.connector, drain_scope::everything);
   self->monitor(own_drain.actor);
 }
 
@@ -84,7 +79,7 @@ void take_progress_of_drain(pointer self, drain_progressed& notification) {
   for (const auto& one : own_drain.status.unread)
     own_drain.unread_topics.insert(one.topic);
   if (own_drain.status.phase == before.phase) return;
-  announce_topics(self);
+  self->state.registration->announce_topics();
   update_delivery_mode(self);
 }
 
@@ -136,7 +131,7 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
     return make_error(errc::service_not_available,
                       "broker " + broker.config.broker_name + " is also being drained");
   const bool is_timer = topic.value == timer_topic;
-  const auto* known = open_topic(broker, topic);
+  const auto* known = broker.topics->find_open(topic);
   batch.is_key_copy = known != nullptr && is_compacted(*known);
   if (batch.queue.value < 0
       || (!is_timer && !batch.is_key_copy && !is_retry_topic(topic)
@@ -155,14 +150,9 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
     else
       promise.deliver(made.error());
   };
-  if (auto refused = make_topic_of_group(self, topic, 1, std::move(store)))
+  if (auto refused = self->state.topics->create_for_group(topic, 1, std::move(store)))
     promise.deliver(std::move(refused));
   return promise;
-}
-
-caf::result<group_updated> adopt_group_of_drained(pointer self, const adopt_group& moved) {
-  if (const auto* known = settings_of(self->state, moved.group)) return group_updated{*known};
-  return change_group(self, replacement_of(moved.group, {}, decode_group_settings(moved.json)));
 }
 
 caf::result<delayed_count> count_owed(pointer self) {

@@ -26,7 +26,6 @@ caf::result<send_receipt> move_timers(pointer self, deliver_due& due);
 
 // As the target of another broker.
 caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved);
-caf::result<group_updated> adopt_group_of_drained(pointer self, const adopt_group& moved);
 
 /// As `prepare_stop` says.
 caf::result<delayed_count> count_owed(pointer self);

@@ -10,14 +10,10 @@
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
-#include "actors/broker/dispatch/broker_group_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/rules/change_text.hpp"
@@ -39,8 +35,8 @@ struct duty_desk {
     caf::typed_response_promise<metadata_taken> promise;
   };
 
-  duty_keeper_handle keeper; ///< null: the duty never changes
-  change_duty now;           ///< as it was last changed
+  whole_role_handle keeper; ///< null: the duty never changes
+  change_duty now;          ///< as it was last changed
   /// Consumer groups may live here. After a change they end in good order first.
   bool leads_groups = false;
   /// Closing thousands of groups for a handover takes seconds, and sends do not depend on them.
@@ -95,11 +91,11 @@ void end_change(pointer self) {
   desk.changes.pop_front();
   const auto& duty = desk.now.duty;
   if (duty == broker_duty::following || duty == broker_duty::joining) {
-    abandon_topic_changes(self, not_the_master(self->state));
+    self->state.topics->abandon_changes(not_the_master(self->state));
     retire_queues(self); // waiting pulls go on where the master is
   }
   tend_drain(self);
-  renew_registration(self);
+  self->state.registration->renew();
   tend_delays(self);
   tend_transactions(self);
   if (duty != broker_duty::pausing) release_sends(self);
@@ -142,7 +138,7 @@ void tell_role(pointer self, broker_duty duty,
                     : duty == broker_duty::leading || duty == broker_duty::pausing
                       ? metadata_role::leading
                       : metadata_role::following;
-  make_request(self, history_of(self->state), caf::infinite, change_metadata_role{role})
+  make_request(self, metadata_of(self->state), caf::infinite, change_metadata_role{role})
     .then(then, [](const caf::error& why) { // and its end stops the broker
       log::error("offsets-unknown", "the metadata store did not respond: ", sentence(why));
     });
@@ -154,11 +150,11 @@ void begin_groups(pointer self, const change_duty& wanted) {
     self->state.duty->leads_groups = true;
     set_duty(self, wanted);
     for (const auto& group : groups)
-      if (settings_of(self->state, group) == nullptr && !is_tools_group(group)
-          && !was_deleted(self->state, group))
-        remember_group(self, group);
-    make_stored_topics(self);
-    save_topics_when_due(self);
+      if (self->state.groups->catalog().find(group) == nullptr && !is_tools_group(group)
+          && !self->state.groups->catalog().was_deleted(group))
+        self->state.groups->catalog().remember(group);
+    self->state.topics->recover_from_log();
+    self->state.topics->save_when_due();
     share_settings(self, {}, [](const caf::error&) {}); // the configuration may have ended some
     end_change(self);
   };
@@ -166,8 +162,7 @@ void begin_groups(pointer self, const change_duty& wanted) {
   if (const auto& parts = self->state.parts;
       wanted.may_lack_confirmed && parts.has_messages
       && (wanted.is_forced || !self->state.log_id.empty() || parts.has_messages()))
-    self->send(caf::actor_cast<typed_handle<void(expect_lossy_cut)>>(parts.metadata_store),
-               expect_lossy_cut{});
+    self->send(metadata_of(self->state), expect_lossy_cut{});
   tell_role(self, wanted.duty, [=](metadata_role_changed& known) {
     self->state.shared_settings = std::move(known.settings);
     apply_learned_settings(self, [=, groups = std::move(known.groups)] { begin(groups); });
@@ -189,9 +184,9 @@ void begin_change(pointer self) {
   if (is_for_groups(wanted.duty) || !desk.leads_groups) return finish();
   // Later sends are refused from now on, and must not reach the new master before the held ones.
   if (wanted.duty == broker_duty::following) release_sends(self);
-  gather_commits(self, [=] {
+  self->state.groups->consumers().gather_commits([=] {
     self->state.duty->leads_groups = false;
-    close_groups(self, not_the_master(self->state), [=] {
+    self->state.groups->close(not_the_master(self->state), [=] {
       self->state.duty->groups_ended = self->clock().now();
       finish();
     });
@@ -202,7 +197,7 @@ void store_copy(pointer self, duty_desk::copy& one) {
   if (auto* whole = std::get_if<take_metadata>(&one.request))
     one.promise.delegate(self->state.parts.metadata_store, std::move(*whole));
   else
-    one.promise.delegate(history_of(self->state), std::get<follow_metadata_log>(one.request));
+    one.promise.delegate(metadata_of(self->state), std::get<follow_metadata_log>(one.request));
 }
 
 caf::result<metadata_taken> admit_copy(pointer self, duty_desk::copy one) {
@@ -241,7 +236,7 @@ void begin_duty(pointer self) {
   tell_role(self, desk.now.duty, [](metadata_role_changed&) {});
   if (!broker.parts.make_duty_keeper) return;
   desk.keeper =
-    broker.parts.make_duty_keeper(self->system(), caf::actor_cast<duty_host_handle>(self));
+    caf::actor_cast<whole_role_handle>(broker.parts.make_duty_keeper(self->system(), self));
   self->monitor(desk.keeper);
 }
 
@@ -273,7 +268,14 @@ void tend_duty(pointer self) {
 
 broker_duty duty_of(const state& broker) { return broker.duty->now.duty; }
 
-std::int64_t reign_of(const state& broker) { return broker.duty->now.reign; }
+std::int64_t registered_id(const state& broker) {
+  return broker.context->is_master() ? 0 : broker.config.broker_id;
+}
+
+std::int64_t epoch_of(const state& broker) {
+  const auto epoch = broker.duty->now.reign;
+  return epoch == 0 && broker.context->is_master() ? broker.parts.identity.epoch : epoch;
+}
 
 bool has_keeper(const state& broker) { return broker.duty->keeper != nullptr; }
 
@@ -321,13 +323,14 @@ caf::result<metadata_taken> take_copy(pointer self, const follow_metadata_log& r
 }
 
 void learn(pointer self, metadata_learned learned) {
-  if (std::exchange(self->state.log_id, learned.log_id) != learned.log_id) announce_topics(self);
-  if (learned.all_topics) learn_topics(self, std::move(*learned.all_topics));
-  if (learned.all_groups) learn_groups(self, std::move(*learned.all_groups));
+  if (std::exchange(self->state.log_id, learned.log_id) != learned.log_id)
+    self->state.registration->announce_topics();
+  if (learned.all_topics) self->state.topics->learn(std::move(*learned.all_topics));
+  if (learned.all_groups) self->state.groups->catalog().learn(std::move(*learned.all_groups));
   for (const auto& changes : learned.topics)
-    learn_topics(self, changes);
+    self->state.topics->learn(changes);
   for (const auto& changes : learned.groups)
-    learn_groups(self, changes);
+    self->state.groups->catalog().learn(changes);
   for (auto& [key, value] : learned.settings)
     self->state.learned_settings.insert_or_assign(key, std::move(value));
   tend_settings(self);
@@ -357,7 +360,7 @@ caf::result<reign> pass_to_keeper(pointer self, const force_master& request) {
   if (!keeper || !self->state.config.controller_addr.empty())
     return make_error(errc::not_supported, "this broker does not support promotion");
   self->state.duty->was_forced |= request.member == 0 && self->state.config.broker_id == 0;
-  return self->delegate(caf::actor_cast<overruling_handle>(keeper), request);
+  return self->delegate(keeper, request);
 }
 
 caf::result<site_replica> pass_to_keeper(pointer self, const move_site& order) {
@@ -368,7 +371,7 @@ caf::result<site_replica> pass_to_keeper(pointer self, const move_site& order) {
                          + std::to_string(order.generation));
   if (!broker.duty->keeper || !broker.config.has_other_site())
     return make_error(errc::not_supported, "this broker has no broker.otherSiteNamesrvAddr");
-  return self->delegate(caf::actor_cast<learner_source_handle>(broker.duty->keeper), order);
+  return self->delegate(broker.duty->keeper, order);
 }
 
 void tell_keeper(pointer self, const std::string& master) {

@@ -9,15 +9,6 @@
 
 namespace cafmq::front_door {
 
-/// What a broker does only while that is its duty.
-enum class service : std::uint8_t {
-  writing,    ///< changes of topics, groups and transactions: the master
-  groups,     ///< consumer groups: the master, or who stands in for it
-  reading,    ///< messages by offset: likewise, and slaves where `slaveReadEnable` is set
-  looking_up, ///< messages by id or key, and users: all but learners
-  storing,    ///< sends and due messages: the master, in a handover until its groups are closed
-};
-
 std::shared_ptr<duty_desk> make_duty_desk();
 /// Makes the duty keeper; without one the broker leads from the start.
 void begin_duty(pointer self);
@@ -26,8 +17,10 @@ void end_duty(pointer self, const caf::error& why);
 void tend_duty(pointer self);
 
 broker_duty duty_of(const state& broker);
-/// Under which the broker is the master, or follows it; 0: nobody counts them.
-std::int64_t reign_of(const state& broker);
+/// The broker id under which it registers: 0 for the master.
+std::int64_t registered_id(const state& broker);
+/// Of the master that this broker is, or follows; 0: unknown.
+std::int64_t epoch_of(const state& broker);
 /// Has it a keeper, and may become something else?
 bool has_keeper(const state& broker);
 /// Error: is_slave, where the broker does not do this now.

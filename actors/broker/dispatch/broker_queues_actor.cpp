@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <caf/typed_response_promise.hpp>
+#include <cassert>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -11,13 +12,10 @@
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
-#include "actors/broker/dispatch/broker_replies_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
-#include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/send_quotas.hpp"
 #include "actors/broker/protocol/group_messages.hpp"
+#include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
@@ -67,7 +65,7 @@ caf::error check_door(pointer self, const send_batch& batch) {
   const auto& broker = self->state;
   if (auto refused = check_duty(broker, service::storing)) return refused;
   if (auto refused = self->state.layouts->check_send(batch)) return refused;
-  auto refusal = refused_because(broker);
+  auto refusal = broker.registration->refusal();
   if (refusal.empty()) return check_send(broker.config, batch);
   return make_error(
     errc::service_not_available,
@@ -97,22 +95,24 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   batch.was_accepted = false;
   // RocketMQ's clients send retries and dead letters this way, too, and do not read the status.
   batch.needs_replicas = is_retry_topic(topic.topic) || is_dead_letter_topic(topic.topic);
-  if (is_reply_topic(topic.topic, broker.config)) pass_replies(self, batch);
+  if (is_reply_topic(topic.topic, broker.config))
+    self->state.groups->producers().pass_replies(batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
   quotas.charge(cost, now);
   const bool is_put_off = batch.topic != topic.topic;
-  return queue_actor(self, is_put_off ? *topics_of(broker).find(batch.topic) : topic, batch.queue);
+  return queue_actor(self, is_put_off ? *broker.topics->table().find(batch.topic) : topic,
+                     batch.queue);
 }
 
 /// The same for messages that a broker has accepted before.
 caf::expected<message_queue_handle> admit_due(pointer self, send_batch& batch) {
   auto& broker = self->state;
-  const auto* topic = open_topic(broker, batch.topic);
+  const auto* topic = broker.topics->find_open(batch.topic);
   if (topic == nullptr) {
     // The log knows of each deletion, so this one was made too late to be copied.
-    if (topics_of(broker).find(batch.topic) == nullptr)
-      make_found_topic(self, batch.topic, batch.queue.value + 1);
+    if (broker.topics->table().find(batch.topic) == nullptr)
+      self->state.topics->create_found(batch.topic, batch.queue.value + 1);
     return make_error(errc::topic_not_exist,
                       "topic " + batch.topic.value + " is being created or deleted");
   }
@@ -130,13 +130,13 @@ caf::expected<message_queue_handle> admit_due(pointer self, send_batch& batch) {
 template <class GoOn>
 caf::error create_and_send(pointer self, send_batch& batch, GoOn go_on) {
   if (auto refused = take_room(self->state, batch)) return refused;
-  return create_by_sending(self, batch.topic,
-                           [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
-                             if (topic)
-                               go_on(batch, admit(self, *topic, batch));
-                             else
-                               go_on(batch, caf::expected<message_queue_handle>{topic.error()});
-                           });
+  return self->state.topics->create_by_sending(
+    batch.topic, [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
+      if (topic)
+        go_on(batch, admit(self, *topic, batch));
+      else
+        go_on(batch, caf::expected<message_queue_handle>{topic.error()});
+    });
 }
 
 using send_promise = caf::typed_response_promise<send_receipt>;
@@ -153,8 +153,9 @@ struct receipt_steps {
 };
 
 /// The keys of a migration, or set-aside messages. Half messages keep their producer group, so this
-/// also matches one that a proxy repeats. Pre: the batch is admitted.
+/// also matches one that a proxy repeats.
 bool is_from_another_store(const send_batch& batch) {
+  assert(batch.charge); // it is admitted
   return batch.is_key_copy
          || (batch.repeated && batch.any_type
              && (batch.half || batch.producer_group.value == tools_group));
@@ -184,18 +185,20 @@ void store_and_respond(pointer self, const message_queue_handle& queue, send_bat
 }
 
 bool is_by_priority(const state& broker, const topic_name& topic) {
-  const auto* known = open_topic(broker, topic);
+  const auto* known = broker.topics->find_open(topic);
   return known != nullptr && type_of(*known) == message_type::priority;
 }
 
 /// The batch goes to its queue, with the promise to answer it, or is refused.
 auto answer_with(pointer self, send_promise promise) {
   return [self, promise](send_batch& waited, caf::expected<message_queue_handle> queue) mutable {
+    if (!queue) {
+      promise.deliver(queue.error());
+      return;
+    }
     const receipt_steps steps{is_by_priority(self->state, waited.topic),
                               is_from_another_store(waited)};
-    if (!queue)
-      promise.deliver(queue.error());
-    else if (steps.any())
+    if (steps.any())
       store_and_respond(self, *queue, waited, steps, promise);
     else
       promise.delegate(*queue, std::move(waited));
@@ -206,7 +209,7 @@ auto answer_with(pointer self, send_promise promise) {
 bool must_hold(const state& broker, const send_batch& batch) {
   return duty_of(broker) == broker_duty::pausing
          && (check_duty(broker, service::storing) || batch.half
-             || open_topic(broker, batch.topic) == nullptr
+             || broker.topics->find_open(batch.topic) == nullptr
              || broker.queues->held_topics.contains(batch.topic));
 }
 
@@ -223,7 +226,7 @@ void take_held(pointer self, send_batch& batch, send_promise promise) {
   auto& broker = self->state;
   auto go_on = answer_with(self, promise);
   auto refused = check_door(self, batch);
-  const auto* topic = refused ? nullptr : open_topic(broker, batch.topic);
+  const auto* topic = refused ? nullptr : broker.topics->find_open(batch.topic);
   if (topic != nullptr) return go_on(batch, admit(self, *topic, batch));
   if (!refused) refused = create_and_send(self, batch, go_on);
   if (refused) promise.deliver(refused);
@@ -232,7 +235,7 @@ void take_held(pointer self, send_batch& batch, send_promise promise) {
 template <class Reply, class Query>
 caf::result<Reply> ask_queue(pointer self, const Query& query) {
   auto& broker = self->state;
-  const auto* topic = open_topic(broker, query.topic);
+  const auto* topic = broker.topics->find_open(query.topic);
   if (auto refused = check_queue(broker.config, topic, query.topic, query.queue)) return refused;
   auto queue = queue_actor(self, *topic, query.queue);
   if (!queue) return queue.error();
@@ -261,7 +264,7 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
     return waiting;
   }
   if (auto refused = check_door(self, batch)) return refused;
-  if (const auto* topic = open_topic(broker, batch.topic)) {
+  if (const auto* topic = broker.topics->find_open(batch.topic)) {
     auto queue = admit(self, *topic, batch);
     if (!queue) return queue.error();
     const receipt_steps steps{type_of(*topic) == message_type::priority,
@@ -284,7 +287,7 @@ void take_oneway(pointer self, send_oneway& oneway) {
   const auto is_held = must_hold(broker, batch);
   auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(self, batch);
   if (!refused && !is_held) {
-    if (const auto* topic = open_topic(broker, batch.topic)) {
+    if (const auto* topic = broker.topics->find_open(batch.topic)) {
       auto queue = admit(self, *topic, batch);
       if (queue)
         self->send(*queue, std::move(oneway));

@@ -2,13 +2,9 @@
 
 #include <algorithm>
 
-#include "actors/broker/dispatch/broker_broadcasts_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
-#include "actors/broker/dispatch/broker_lag_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
-#include "actors/broker/dispatch/request_checks.hpp"
+#include "actors/broker/shared/request_checks.hpp"
 #include "actors/broker/shared/step_limit.hpp"
 #include "actors/broker/shared/topic_readers.hpp"
 #include "actors/rules/lite_rules.hpp"
@@ -43,12 +39,13 @@ struct read_table {
   std::map<group_name, lease_flag> groups;
   std::map<group_name, reader> readers;
   topic_readers pulled; ///< where pulls may wait, by `reader_key`
+  std::uint32_t priority_pops = 0;
 };
 
 namespace {
 
 group_name reader_key(const state& broker, const group_name& group) {
-  return settings_of(broker, group) == nullptr ? group_name{} : group;
+  return broker.groups->catalog().find(group) == nullptr ? group_name{} : group;
 }
 
 /// Topics share a limited number of flags, so that all can be revoked in one step. A needless
@@ -66,22 +63,23 @@ read_facts facts_of(const state& broker, const group_name& group, const topic_co
   const auto duty = duty_of(broker);
   return {broker.config,
           topic,
-          settings_of(broker, group),
+          broker.groups->catalog().find(group),
           broker.lanes->family_of(group),
           broker.layouts->record_in_force(topic.topic),
           duty == broker_duty::following,
-          broker.has_joined_cluster && broker.parts.counters->may_lack_groups
+          broker.topics->has_joined_cluster() && broker.parts.counters->may_lack_groups
             && duty == broker_duty::leading};
 }
 
 /// The same rules hold for pops and pulls.
 caf::expected<const topic_config*> topic_to_read(const state& broker, const pull_messages& pull) {
-  if (auto refused = check_pull_group(broker.config, settings_of(broker, pull.group), pull);
+  if (auto refused =
+        check_pull_group(broker.config, broker.groups->catalog().find(pull.group), pull);
       refused && !broker.lanes->is_handed_over(pull.group, pull.topic)
       && !planted(bug::ignore_pause))
     return refused;
   if (auto refused = broker.lanes->check_member(pull.group, pull.broadcasting)) return refused;
-  const auto* topic = open_topic(broker, pull.topic);
+  const auto* topic = broker.topics->find_open(pull.topic);
   if (auto refused = check_pull_topic(broker.config, topic, pull)) return refused;
   if (pull.topic.value.starts_with(light_prefix))
     if (const auto family = broker.lanes->family_of(pull.group);
@@ -120,7 +118,7 @@ caf::expected<read_grant> grant_for(pointer self, const pull_messages& pull,
 bool may_be_fifo_elsewhere(const state& broker, const topic_name& topic,
                            const group_settings& group) {
   const auto* record = group.revision == 0 ? broker.layouts->record_of(topic) : nullptr;
-  return record != nullptr && topics_of(broker).adopts_topics()
+  return record != nullptr && broker.topics->table().adopts_topics()
          && (!record->is_agreed || record->layout.size() > 1);
 }
 
@@ -139,14 +137,14 @@ caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& 
     self->state.lanes->note_read(
       *facts.family, {request.group, topic, sets_filter ? &request.filter : nullptr, true});
   }
-  if (policy.is_plain()) return to_group<Reply>(self, request);
+  if (policy.is_plain()) return self->state.groups->consumers().pass<Reply>(request);
   const auto grant =
     std::make_shared<const read_grant>(read_grant{std::move(policy), request.lease});
   const auto reader = reader_of(self, request.group);
   // A held pop must not create its group, which may be about to arrive from another broker.
   if (grant->policy.is_held) return self->delegate(reader, granted<Request>{request, grant});
-  return with_group_actor<Reply>(
-    self, request, [=](auto& delegator, const consumer_group_handle& group) {
+  return self->state.groups->consumers().pass<Reply>(
+    request, [=](auto& delegator, const whole_group_handle& group) {
       return delegator.delegate(reader, granted<Request>{request, grant, group});
     });
 }
@@ -188,10 +186,10 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   auto& broker = self->state;
   const auto topic = topic_to_read(broker, pull);
   if (!topic) return topic.error();
-  if (settings_of(broker, pull.group) == nullptr && !is_tools_group(pull.group)
+  if (broker.groups->catalog().find(pull.group) == nullptr && !is_tools_group(pull.group)
       && !check_duty(broker, service::groups))
-    remember_group(self, pull.group);
-  note_broadcast_pull(broker, pull);
+    self->state.groups->catalog().remember(pull.group);
+  broker.groups->broadcasts().note_pull(pull);
   const auto family = pull.broadcasting ? nullptr : broker.lanes->family_of(pull.group);
   if (family) self->state.lanes->note_read(*family, {pull.group, **topic, &pull.filter});
   auto grant = grant_for(self, pull, **topic, false);
@@ -219,7 +217,7 @@ caf::result<read_granted> grant_read(pointer self, const get_read_grant& request
 
 caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   const auto& broker = self->state;
-  const auto* settings = settings_of(broker, request.group);
+  const auto* settings = broker.groups->catalog().find(request.group);
   const auto found =
     topic_to_pop(broker, request.group, request.topic, {std::max(request.queue.value, 0)});
   if (!found) return found.error();
@@ -243,13 +241,13 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   if (request.is_by_priority) {
     // Each run of 100 pops has each percentile once, and the same ones in every simulation.
     const auto percentile =
-      static_cast<std::int32_t>(broker.groups->priority_pops++ % 100 * 37 % 100);
+      static_cast<std::int32_t>(broker.reads->priority_pops++ % 100 * 37 % 100);
     request.is_by_priority = percentile < priority_factor(group);
     request.is_first_queue_highest = !broker.config.priority_order_asc;
     request.takes_retries_last =
       percentile >= broker.config.pop_from_retry_probability_for_priority;
   }
-  if (is_ordered_consumer) note_ordered_consumer(self, request.group);
+  if (is_ordered_consumer) self->state.groups->consumers().note_ordered_consumer(request.group);
   return pass_pop<popped_messages>(self, request, *topic);
 }
 
@@ -257,11 +255,11 @@ caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& r
   if (auto refused = check_lite_sync(request)) return refused;
   const auto topic = topic_to_pop(self->state, request.group, request.topic);
   if (!topic) return topic.error();
-  const auto* settings = settings_of(self->state, request.group);
+  const auto* settings = self->state.groups->catalog().find(request.group);
   if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
   request.queues = (*topic)->read_queues;
   request.is_exclusive = has_exclusive_lite_topics(*settings);
-  return to_group<lite_topics_synced>(self, request);
+  return self->state.groups->consumers().pass<lite_topics_synced>(request);
 }
 
 caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
@@ -269,20 +267,15 @@ caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
     return make_error(errc::invalid_parameter, "a lite consumer cannot have a filter");
   const auto topic = topic_to_pop(self->state, request.group, request.topic);
   if (!topic) return topic.error();
-  const auto* settings = settings_of(self->state, request.group);
+  const auto* settings = self->state.groups->catalog().find(request.group);
   if (auto refused = check_lite_group(request.group, settings, **topic)) return refused;
   request.queues = (*topic)->read_queues;
   request.deliveries_max = deliveries_max_of(*settings);
   request.expiration = lite_expiration_of(**topic);
-  if (const auto* retries = open_topic(self->state, retry_topic_of(request.group));
+  if (const auto* retries = self->state.topics->find_open(retry_topic_of(request.group));
       retries != nullptr && retries->readable())
     request.retry_queues = retries->read_queues;
   return pass_pop<popped_lite>(self, request, **topic);
-}
-
-caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& request) {
-  if (settings_of(self->state, request.group) == nullptr) return popped_settled{};
-  return to_group<popped_settled>(self, request);
 }
 
 group_reader_handle reader_of(pointer self, const group_name& group) {
@@ -290,8 +283,7 @@ group_reader_handle reader_of(pointer self, const group_name& group) {
   const auto key = reader_key(broker, group);
   auto& reader = broker.reads->readers[key].actor;
   if (reader) return reader;
-  reader = broker.parts.make_group_reader(self->system(), broker.parts.home, key,
-                                          caf::actor_cast<read_host_handle>(self));
+  reader = broker.parts.make_group_reader(self->system(), broker.parts.home, key, self);
   self->monitor(reader);
   self->send(reader, count_deliveries{broker.lanes->published()});
   return reader;
@@ -317,11 +309,10 @@ group_demand demand_of(const state& broker, const group_name& group) {
 void note_group_changes(pointer self, const std::map<group_name, group_settings>& before) {
   const auto& broker = self->state;
   auto& reads = *broker.reads;
-  ++broker.groups->revision;
   std::set<group_name> changed;
   std::set<group_name> of_lanes;
   for (const auto& [group, former] : before) {
-    const auto* now = settings_of(broker, group);
+    const auto* now = broker.groups->catalog().find(group);
     if (broker.lanes->family_of(group)
         || (now != nullptr && (lane_in(*now) || !now->lane_history.empty())))
       of_lanes.insert(group);
@@ -336,26 +327,24 @@ void note_group_changes(pointer self, const std::map<group_name, group_settings>
   auto touched = changed;
   for (const auto& [group, former] : before)
     touched.insert(group);
-  update_lag_monitor(self, touched);
+  self->state.groups->reports().update(touched);
   if (changed.empty()) return;
   for (const auto& group : changed) {
     reads.groups.erase(group);
     if (const auto reader = reads.readers.find(group); reader != reads.readers.end())
       self->send(reader->second.actor, read_policy_changed{});
-    if (const auto entry = broker.groups->entries.find(group);
-        entry != broker.groups->entries.end() && entry->second.consumers)
-      self->send(caf::actor_cast<typed_handle<void(read_policy_changed)>>(entry->second.consumers),
-                 read_policy_changed{});
+    if (const auto* actor = broker.groups->consumers().living(group))
+      self->send(*actor, read_policy_changed{});
   }
   end_pulls_of(self, changed);
 }
 
 void note_topic_change(pointer self, const topic_name& topic) {
   const auto& broker = self->state;
-  update_lag_monitor(self, topic);
-  if (topics_of(broker).find(topic) == nullptr) broker.reads->pulled.remove(topic);
+  self->state.groups->reports().update(topic);
+  if (broker.topics->table().find(topic) == nullptr) broker.reads->pulled.remove(topic);
   revoke_reads(broker, topic);
-  const auto* config = open_topic(broker, topic);
+  const auto* config = broker.topics->find_open(topic);
   const bool is_readable = config != nullptr && config->readable()
                            && (broker.config.broker_permission & permission::read) != 0;
   end_pulls_in(self, topic, {is_readable ? config->read_queues : 0}, {});

@@ -13,10 +13,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull);
 caf::result<popped_messages> take_pop(pointer self, pop_messages& request);
 caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request);
 caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request);
-caf::result<popped_settled> take_reclaim(pointer self, const reclaim_popped& request);
 caf::result<read_granted> grant_read(pointer self, const get_read_grant& request);
-
-void take_skipped(pointer self, const group_skipped& notification);
 
 /// Starts it if there is none. The groups that the broker does not know share one.
 group_reader_handle reader_of(pointer self, const group_name& group);

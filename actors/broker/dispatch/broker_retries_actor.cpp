@@ -1,7 +1,6 @@
 #include "actors/broker/dispatch/broker_retries_actor.hpp"
 
 #include <algorithm>
-#include <caf/actor_cast.hpp>
 #include <caf/typed_response_promise.hpp>
 #include <memory>
 #include <optional>
@@ -9,10 +8,7 @@
 #include <vector>
 
 #include "actors/broker/dispatch/broker_delays_actor.hpp"
-#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
-#include "actors/broker/dispatch/broker_groups_actor.hpp"
 #include "actors/broker/dispatch/broker_queues_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
 #include "actors/broker/dispatch/retry_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/properties.hpp"
@@ -36,8 +32,7 @@ void store_all(pointer self, std::vector<send_batch> batches, const receipt_prom
   all->promise = promise;
   all->open = batches.size();
   for (auto& batch : batches)
-    make_request(self, caf::actor_cast<delay_host_handle>(self), caf::infinite,
-                 deliver_due{std::move(batch)})
+    make_request(self, delay_host_handle{self}, caf::infinite, deliver_due{std::move(batch)})
       .then(
         [all](const send_receipt& receipt) {
           if (!all->first) all->first = receipt;
@@ -56,8 +51,8 @@ void note_send_backs(pointer self, const return_messages& returned) {
     const auto origin = find_property(record.properties, property::retry_topic);
     const bool is_first = origin.empty() || !has_trusted_origin(record.topic);
     const topic_name topic{std::string{is_first ? record.topic : origin}};
-    if (open_topic(self->state, topic) == nullptr) return;
-    self->state.groups->send_backs.add(returned.group, topic, now);
+    if (self->state.topics->find_open(topic) == nullptr) return;
+    self->state.groups->catalog().send_backs().add(returned.group, topic, now);
     self->state.lanes->published()->update(returned.group,
                                            [=](auto& one) { one.returned.add(1, now); });
   });
@@ -65,17 +60,9 @@ void note_send_backs(pointer self, const return_messages& returned) {
 
 } // namespace
 
-message_counts count_send_backs(pointer self, const group_name& group, const topic_name& topic) {
-  return self->state.groups->send_backs.counts(group, topic, self->clock().now());
-}
-
-void forget_send_backs(pointer self, const topic_name& topic) {
-  self->state.groups->send_backs.forget(topic);
-}
-
 caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
   const auto& broker = self->state;
-  const auto* settings = settings_of(broker, returned.group);
+  const auto* settings = broker.groups->catalog().find(returned.group);
   if (settings == nullptr)
     return make_error(errc::group_not_exist, "group " + returned.group.value + " is not on broker "
                                                + broker.config.broker_name);
@@ -91,7 +78,7 @@ caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
   if (plan.delay_level > 0) tell_used(self, broker.levels.capped(plan.delay_level) - 1);
   if (plan.due > 0) tell_used(self, timer_level);
   if (!returned.is_handover) note_send_backs(self, returned);
-  const bool is_there = open_topic(broker, plan.topic) != nullptr;
+  const bool is_there = broker.topics->find_open(plan.topic) != nullptr;
   if (is_there && batches->size() == 1) {
     deliver_due due{std::move(batches->front())};
     return take_due(self, due);
@@ -107,7 +94,8 @@ caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
     else
       promise.deliver(made.error());
   };
-  if (auto refused = make_topic_of_group(self, plan.topic, plan.queues, std::move(store)))
+  if (auto refused =
+        self->state.topics->create_for_group(plan.topic, plan.queues, std::move(store)))
     promise.deliver(std::move(refused));
   return promise;
 }

@@ -7,9 +7,5 @@ namespace cafmq::front_door {
 /// A group could not do with this message: it gets it again later, or finds it among its dead
 /// letters.
 caf::result<send_receipt> take_return(pointer self, return_messages& returned);
-/// The topic was deleted.
-void forget_send_backs(pointer self, const topic_name& topic);
-
-message_counts count_send_backs(pointer self, const group_name& group, const topic_name& topic);
 
 } // namespace cafmq::front_door

@@ -1,12 +1,10 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 
+#include "actors/broker/dispatch/broker_coordinators_actor.hpp"
 #include "actors/broker/dispatch/broker_drain_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
 #include "actors/broker/dispatch/broker_reads_actor.hpp"
-#include "actors/broker/dispatch/broker_routes_actor.hpp"
 #include "actors/broker/dispatch/broker_timer_moves_actor.hpp"
-#include "actors/broker/dispatch/broker_topics_actor.hpp"
-#include "actors/broker/dispatch/route_watches_actor.hpp"
 #include "actors/broker/shared/step_limit.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/drain_rules.hpp"
@@ -24,11 +22,11 @@ namespace {
 
 /// In slices, between which the broker serves requests.
 void apply_permission(pointer self, const topic_name& first, const std::function<void()>& then) {
-  const auto topics = topics_of(self->state).by_name();
+  const auto topics = self->state.topics->table().by_name();
   const auto next = visit_slice(topics, std::optional{first},
-                                [=](const auto& one) { topic_became(self, one.first); });
+                                [=](const auto& one) { apply_topic_change(self, one.first); });
   // A heartbeat between two slices would give the name servers the new version without its topics.
-  if (first.value.empty()) announce_topics(self);
+  if (first.value.empty()) self->state.registration->announce_topics();
   if (!next) return then();
   self->send(self, posted_task{[=, rest = *next] { apply_permission(self, rest, then); }});
 }
@@ -42,10 +40,10 @@ void obey_settings(pointer self, const std::function<void()>& then) {
   broker.parts.gauge->set_limit(now.store.send_bytes_in_flight_max);
   revoke_all_reads(broker);
   tend_drain(self);
-  if (now.advertised_host != before.advertised_host) announce_topics(self);
+  if (now.advertised_host != before.advertised_host) self->state.registration->announce_topics();
   const bool keeps_topics = now.auto_create_topic_enable == before.auto_create_topic_enable
                             && now.default_topic_queue_nums == before.default_topic_queue_nums;
-  const auto finish = [=] { keeps_topics ? then() : reconfigure_topics(self, then); };
+  const auto finish = [=] { keeps_topics ? then() : self->state.topics->reconfigure(then); };
   now.broker_permission == before.broker_permission ? finish() : apply_permission(self, {}, finish);
 }
 
@@ -104,7 +102,7 @@ caf::result<settings_changed> take_settings(pointer self, const change_settings&
            && !one.ends_with('=');
   };
   if (std::ranges::any_of(wanted.assignments, begins_drain) && !planted(bug::drain_static_topic))
-    if (const auto* topic = first_static_topic(self->state))
+    if (const auto* topic = self->state.topics->first_static_topic())
       return make_error(error_reason::static_topic, drain_source_fault({*topic}));
   if (!wanted.only_checks)
     audit::native_change(self->system(), self->current_sender(), change_text(wanted));
@@ -151,7 +149,7 @@ void share_settings(pointer self, const change_settings& wanted, const confirmat
     if (std::exchange(self->state.shared_settings, now.values) == now.values)
       return confirm_definitions(self, then);
     const auto confirm = [=](const auto&) { confirm_definitions(self, then); };
-    make_request(self, history_of(self->state), caf::infinite, save_shared_settings{now})
+    make_request(self, metadata_of(self->state), caf::infinite, save_shared_settings{now})
       .then(confirm, confirm);
   };
   make_request(self, broker.parts.settings_actor, caf::infinite,

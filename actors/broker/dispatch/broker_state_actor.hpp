@@ -5,8 +5,9 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <memory>
 
+#include "actors/broker/context/snapshot_worker_actor.hpp"
 #include "actors/broker/dispatch/broker_actor.hpp"
-#include "actors/broker/dispatch/snapshot_worker_actor.hpp"
+#include "actors/broker/groups/broker_groups_actor.hpp"
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
 #include "actors/broker/protocol/job_messages.hpp"
@@ -14,42 +15,33 @@
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/producer_group_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/registration/broker_registration_actor.hpp"
+#include "actors/broker/topics/topic_registry_actor.hpp"
 #include "actors/support/rate_meter.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/tunnel_host.hpp"
 #include "messages/transaction_checks.hpp"
 
-// The inside of the broker actor. It holds several conversations, each with a desk of its own:
+// The inside of the broker actor. Topics, groups, registration, lanes and layouts are classes that
+// see it only through `broker_context` and their ports; broker_coordinators connects them. The
+// other parts are functions on this state:
 //
-//   broker_queues   sends and questions, on their way to the queues
-//   broker_topics   which topics there are, and their changes
-//   broker_groups   consumer and producer groups
-//   broker_lag      observers of groups, on their way to the lag monitor
-//   broker_routes   registration with the name servers
-//   route_watches   the routes that groups follow
-//   broker_admin    questions of tools, which asks the others
-//   broker_duty     master or slave, and what follows from it for the others
-//   broker_delays   delayed messages, on their way to where they wait, and back
-//   broker_retries  messages that a group could not do
+//   broker_queues        sends, on their way to the queues
+//   broker_reads         checks of pulls and pops, and the policy by which others serve them
+//   broker_admin         requests of tools
+//   broker_duty          master or slave, and what follows from it for the others
+//   broker_delays        delayed messages, on their way to where they wait, and back
+//   broker_retries       messages that a group has failed to consume
 //   broker_transactions  half messages, and how they end
-//   broker_replies  answers to requests
-//   broker_settings  changes of settings
-//   broker_definitions  what other brokers compare themselves with
-//   broker_reads    checks of pulls and pops, and the policy by which others serve them
-//   broker_drain    retiring this broker, and taking over from another one
-//
-// A desk's header says what the front door and the other desks may ask of it. Its state is defined
-// in its .cpp, where nobody else can touch it. broker_actor.cpp puts them together.
+//   broker_settings      changes of settings
+//   broker_definitions   what other brokers compare themselves with
+//   broker_drain         retiring this broker, and taking over from another one
 
 namespace cafmq::front_door {
 
 /// A reminder to itself: do what is due.
 struct tick {};
-/// Another one: store the filters of the group's last member.
-struct filters_due {
-  group_name group;
-};
 
 using inbox = extended_handle<
   whole_broker_handle, duty_changed(change_duty), metadata_taken(take_metadata),
@@ -68,11 +60,7 @@ using inbox = extended_handle<
   void(layout_reminder), void(unlisted_topic_claimed), lag_facts_changed(get_lag_facts),
   void(posted_task), void(tick)>;
 
-struct topic_desk;
 struct queue_desk;
-struct group_desk;
-struct route_desk;
-struct route_watches;
 struct duty_desk;
 struct delay_desk;
 struct transaction_desk;
@@ -89,19 +77,14 @@ struct state {
   delay_levels levels;
   wall_time_ms started_at = 0;
 
-  bool stops_owing = false;        ///< as `prepare_stop` has found
-  bool has_joined_cluster = false; ///< it was new, and has got topics from the other brokers
+  bool stops_owing = false; ///< as `prepare_stop` has found
   std::string log_id;
   /// As the log has them, and those of the master that are not in force here yet.
   std::map<std::string, std::string> shared_settings;
   std::map<std::string, std::optional<std::string>> learned_settings;
 
   rate_meter messages_in, messages_out;
-  std::shared_ptr<topic_desk> topics;
   std::shared_ptr<queue_desk> queues;
-  std::shared_ptr<group_desk> groups;
-  std::shared_ptr<route_desk> routes;
-  std::shared_ptr<route_watches> watched_routes;
   std::shared_ptr<duty_desk> duty;
   std::shared_ptr<delay_desk> delays;
   std::shared_ptr<transaction_desk> transactions;
@@ -113,6 +96,9 @@ struct state {
 
   // These see the broker only through `context`.
   std::unique_ptr<broker_context> context;
+  std::unique_ptr<topic_registry> topics;
+  std::unique_ptr<broker_groups> groups;
+  std::unique_ptr<broker_registration> registration;
   std::unique_ptr<broker_peers> peers;
   std::unique_ptr<lane_coordinator> lanes;
   std::unique_ptr<layout_coordinator> layouts;
@@ -120,8 +106,12 @@ struct state {
 
 using pointer = inbox::stateful_pointer<state>;
 
-inline metadata_history_handle history_of(const state& broker) {
-  return caf::actor_cast<metadata_history_handle>(broker.parts.metadata_store);
+inline whole_metadata_handle metadata_of(const state& broker) {
+  return caf::actor_cast<whole_metadata_handle>(broker.parts.metadata_store);
+}
+
+inline whole_log_handle log_of(const state& broker) {
+  return caf::actor_cast<whole_log_handle>(broker.parts.commit_log);
 }
 
 /// Ends all that the broker owns, and itself.
@@ -130,4 +120,3 @@ void stop(pointer self, caf::error why);
 } // namespace cafmq::front_door
 
 CAFMQ_LOCAL_MESSAGE(cafmq::front_door::tick)
-CAFMQ_LOCAL_MESSAGE(cafmq::front_door::filters_due)

@@ -15,7 +15,7 @@ namespace cafmq::front_door {
 
 namespace {
 
-/// Earlier releases keep a key that they do not know. It stays after the move, with an empty value.
+/// It stays after the move, with an empty value.
 constexpr const char* timer_target_key = "drain.timerTarget";
 
 std::string wanted_timer_target(const state& broker) {
@@ -34,7 +34,7 @@ void log_timer_target(pointer self, const caf::error& why) {
   if (why || duty_of(broker) != broker_duty::leading) return end_delays(self);
   auto wanted = wanted_timer_target(broker);
   broker.shared_settings.insert_or_assign(timer_target_key, std::move(wanted));
-  make_request(self, history_of(broker), caf::infinite,
+  make_request(self, metadata_of(broker), caf::infinite,
                save_shared_settings{{broker.shared_settings}})
     .then([=](const metadata_saved&) { restart(); }, [=](const caf::error&) { restart(); });
 }
@@ -59,7 +59,7 @@ std::string timer_target(const state& broker) {
 
 delivery_mode delivery_mode_of(const state& broker) {
   if (!timer_target(broker).empty()) return delivery_mode::moving;
-  // A master before release 1.4 moves them without the record.
+  // A store from before release 1.4 has no record of a move.
   return broker.shared_settings.contains(timer_target_key) || !broker.config.drain_to.empty()
            ? delivery_mode::after_move
            : delivery_mode::local;
@@ -102,9 +102,8 @@ drain_handle timer_mover(pointer self, const drain_handle& drain) {
   if (target == broker.config.drain_to) return drain;
   auto config = broker.config;
   config.drain_to = target;
-  delays.mover =
-    broker.parts.make_drain(self->system(), config, caf::actor_cast<drain_host_handle>(self),
-                            broker.parts.connector, drain_scope::rest_of_move);
+  delays.mover = broker.parts.make_drain(self->system(), config, self, broker.parts.connector,
+                                         drain_scope::rest_of_move);
   self->monitor(delays.mover);
   return delays.mover;
 }

@@ -1,12 +1,10 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 
-#include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 #include <utility>
 
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 #include "actors/broker/dispatch/broker_duty_actor.hpp"
-#include "actors/broker/dispatch/broker_group_desk_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -39,8 +37,7 @@ void tend_transactions(pointer self) {
       && broker.parts.stored_end({{std::string{half_topic}}, {0}}).value > 0)
     tell_of_transactions(desk);
   if (desk.ends || !broker.parts.make_transactions) return;
-  desk.ends =
-    broker.parts.make_transactions(self->system(), caf::actor_cast<transaction_host_handle>(self));
+  desk.ends = broker.parts.make_transactions(self->system(), self);
   self->monitor(desk.ends);
 }
 
@@ -106,15 +103,6 @@ caf::error no_transactions(const state& broker) {
                                                    + " cannot resolve transactions now; try again");
 }
 
-template <class Request>
-caf::result<transactions_checked> ask_producers(pointer self, const Request& request) {
-  const auto& groups = self->state.groups->entries;
-  const auto group = groups.find(request.group);
-  if (group == groups.end() || !group->second.producers) return transactions_checked{};
-  return self->delegate(
-    caf::actor_cast<typed_handle<transactions_checked(Request)>>(group->second.producers), request);
-}
-
 } // namespace
 
 caf::result<transactions_ended> take_endings(pointer self, end_transactions& request) {
@@ -134,14 +122,6 @@ caf::result<open_transactions> list_open(pointer self, const list_transactions& 
   const auto& ends = self->state.transactions->ends;
   if (!ends) return no_transactions(self->state);
   return self->delegate(ends, request);
-}
-
-caf::result<transactions_checked> take_check(pointer self, const check_transactions& request) {
-  return ask_producers(self, request);
-}
-
-caf::result<transactions_checked> take_producer_search(pointer self, const find_producer& request) {
-  return ask_producers(self, request);
 }
 
 } // namespace cafmq::front_door

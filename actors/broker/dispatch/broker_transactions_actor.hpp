@@ -25,8 +25,5 @@ caf::error take_halves(pointer self, send_batch& batch);
 
 caf::result<transactions_ended> take_endings(pointer self, end_transactions& request);
 caf::result<open_transactions> list_open(pointer self, const list_transactions& request);
-/// To a living producer of the group.
-caf::result<transactions_checked> take_check(pointer self, const check_transactions& request);
-caf::result<transactions_checked> take_producer_search(pointer self, const find_producer& request);
 
 } // namespace cafmq::front_door

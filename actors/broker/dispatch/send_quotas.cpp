@@ -1,6 +1,7 @@
 #include "actors/broker/dispatch/send_quotas.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "messages/errors.hpp"
 
@@ -10,8 +11,9 @@ namespace {
 
 constexpr std::chrono::nanoseconds bucket_span = std::chrono::seconds{1};
 
-/// How long `rate` takes for `amount`, rounded up. Pre: `amount` is below 2^33.
+/// How long `rate` takes for `amount`, rounded up.
 std::chrono::nanoseconds refill_time(std::int64_t amount, std::int64_t rate) {
+  assert(amount < std::int64_t{1} << 33); // `check_send` limits a batch
   const auto scaled = amount * bucket_span.count();
   return std::chrono::nanoseconds{scaled / rate + (scaled % rate > 0 ? 1 : 0)};
 }

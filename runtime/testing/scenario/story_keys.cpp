@@ -4,7 +4,7 @@
 #include <cassert>
 #include <charconv>
 
-#include "actors/broker/dispatch/topic_table.hpp"
+#include "actors/broker/topics/topic_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 
 namespace cafmq::scenario {

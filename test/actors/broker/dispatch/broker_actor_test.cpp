@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/dispatch/broker_actor.hpp"
-#include "actors/broker/dispatch/lane_report_actor.hpp"
+#include "actors/broker/groups/lane_report_actor.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/admin/broker_status.hpp"

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "actors/broker/dispatch/used_topics.hpp"
+#include "actors/broker/groups/used_topics.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/group_list.hpp"

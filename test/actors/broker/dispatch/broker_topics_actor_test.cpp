@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/admin/topic_configs.hpp"
@@ -129,6 +130,24 @@ TEST_CASE_FIXTURE(with_topics, "broker: a deletion that ends half way can be rep
   CHECK(system.ask<topic_deleted>(broker, delete_topic{{"orders"}}));
   restart_broker(caf::exit_reason::kill);
   CHECK(code_of(show("orders").error()) == errc::topic_not_exist);
+}
+
+TEST_CASE_FIXTURE(with_topics, "broker: a master's topics end a save that is in progress") {
+  const auto outcome = std::make_shared<caf::error>();
+  metadata_learned learned;
+  learned.topics = {{{100, 1}, {topic("theirs")}}};
+  auto someone = system.spawn_probe();
+  auto requests = [=, to = caf::actor_cast<caf::actor>(broker),
+                   ours = topic("ours")](caf::event_based_actor* self) {
+    self->request(to, caf::infinite, update_topic{ours})
+      .then([](const topic_changed&) {}, [=](const caf::error& why) { *outcome = why; });
+    self->send(to, learned);
+  };
+  caf::anon_send(someone.as(), test::errand{requests});
+  system.settle();
+  CHECK(code_of(*outcome) == errc::is_slave);
+  CHECK(show("theirs"));
+  CHECK(code_of(show("ours").error()) == errc::topic_not_exist);
 }
 
 TEST_CASE_FIXTURE(with_topics, "broker: a topic is closed while its deletion is under way") {

@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/broker/dispatch/request_checks.hpp"
 #include "actors/broker/dispatch/retry_rules.hpp"
+#include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/property_limit.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"

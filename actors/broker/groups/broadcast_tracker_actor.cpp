@@ -1,0 +1,170 @@
+#include "actors/broker/groups/broadcast_tracker_actor.hpp"
+
+#include <algorithm>
+#include <caf/actor_cast.hpp>
+#include <utility>
+
+#include "actors/rules/name_rules.hpp"
+#include "actors/support/countdown.hpp"
+#include "messages/admin/topic_stats.hpp"
+
+namespace cafmq {
+
+broadcast_tracker::broadcaster* broadcast_tracker::find(const group_name& group,
+                                                        const client_id& client) {
+  const auto known = members_.find(group);
+  if (known == members_.end()) return nullptr;
+  const auto found = known->second.find(client);
+  return found == known->second.end() ? nullptr : &found->second;
+}
+
+void broadcast_tracker::note_join(const join_consumer_group& joined,
+                                  const caf::actor_addr& sender) {
+  if (joined.model != message_model::broadcasting) {
+    if (const auto known = members_.find(joined.group); known != members_.end())
+      known->second.erase(joined.client);
+    return;
+  }
+  std::set<topic_name> topics;
+  for (const auto& one : joined.subscriptions)
+    if (!is_retry_topic(one.topic)) topics.insert(one.topic);
+  auto& member = members_[joined.group][joined.client];
+  if (sender && member.process == sender && member.topics == topics) return;
+  if (std::exchange(member.process, sender) != sender) member.position = {};
+  member.topics = std::move(topics);
+  member.is_joining = true;
+  const auto finish = [this, group = joined.group, client = joined.client](
+                        const group_summary& now) { save(group, client, now.clients); };
+  broker_.with_group(joined.group, [=, this](const caf::expected<consumer_group_handle>& group) {
+    if (!group) return finish({});
+    broker_.request(*group, get_group_summary{false}).then(finish, [finish](const caf::error&) {
+      finish({});
+    });
+  });
+}
+
+/// `running`: the group's members after the join, which it may have refused.
+void broadcast_tracker::save(const group_name& group, const client_id& client,
+                             const std::vector<client_id>& running) {
+  auto* member = find(group, client);
+  if (member == nullptr) return;
+  member->is_joining = false;
+  if (std::ranges::binary_search(running, client))
+    broker_.send(broker_.metadata_store(),
+                 save_broadcast_member{group, client, member->topics, running});
+  std::erase_if(members_.at(group), [&](const auto& one) {
+    return !one.second.is_joining && !std::ranges::binary_search(running, one.first);
+  });
+}
+
+void broadcast_tracker::note_pull(const pull_messages& pull) {
+  auto* member = find(pull.group, pull.client);
+  if (member == nullptr || !member->topics.contains(pull.topic)) return;
+  // An offset beyond the end is from an earlier topic or log.
+  const local_queue queue{pull.topic, pull.queue};
+  member->position.pulled[queue] =
+    pull.from <= broker_.stored_end(queue) ? pull.from : queue_offset{};
+}
+
+bool broadcast_tracker::take_report(const commit_offsets& report) {
+  auto* member = find(report.group, report.client);
+  if (member == nullptr || !member->was_asked) return false;
+  auto& position = member->position;
+  for (const auto& one : report.positions)
+    if (member->topics.contains(one.queue.topic) && broker_.is_in_open_topic(one)
+        && one.queue.id.value >= 0
+        && one.queue.id.value < broker_.open_topic(one.queue.topic)->read_queues)
+      position.consumed[one.queue] =
+        one.offset <= broker_.stored_end(one.queue) ? one.offset : queue_offset{};
+  // Only later pulls count, because a frozen client reports nothing either.
+  if (!position.consumed.empty())
+    position.has_only_pulls = false;
+  else if (!position.pulled.empty() && !std::exchange(position.has_only_pulls, true))
+    position.pulled.clear();
+  return true;
+}
+
+void broadcast_tracker::forget_positions(const group_name& group, const topic_name& topic) {
+  const auto found = members_.find(group);
+  if (found == members_.end()) return;
+  for (auto& [client, member] : found->second)
+    for (auto* known : {&member.position.pulled, &member.position.consumed})
+      std::erase_if(*known, [&](const auto& one) { return one.first.topic == topic; });
+}
+
+caf::result<group_description> broadcast_tracker::describe(const lag_monitor_handle& monitor,
+                                                           const describe_group& request) {
+  auto promise = broker_.promise<group_description>();
+  const auto fail = [promise](const caf::error& why) { decltype(promise){promise}.deliver(why); };
+  const auto complete = [=, this](group_description& found) {
+    const auto group = std::make_shared<group_description>(std::move(found));
+    if (!group->queues.empty()
+        || (group->summary.members > 0 && group->summary.model != message_model::broadcasting))
+      return respond(group, {}, promise);
+    broker_.request(broker_.metadata_store(), load_broadcast_members{request.group})
+      .then([=, this](const broadcast_members& all) { respond(group, all, promise); }, fail);
+  };
+  broker_.request(monitor, request).then(complete, fail);
+  return promise;
+}
+
+void broadcast_tracker::respond(const std::shared_ptr<group_description>& group,
+                                const broadcast_members& members,
+                                caf::typed_response_promise<group_description> promise) {
+  const auto& name = group->summary.group;
+  std::map<topic_name, std::set<client_id>> readers;
+  for (const auto& [client, topics] : members.topics) {
+    for (const auto& topic : topics)
+      if (broker_.open_topic(topic) != nullptr) readers[topic].insert(client);
+    auto* member = find(name, client);
+    if (member == nullptr) continue;
+    member->was_asked = true;
+    if (const auto to = caf::actor_cast<group_member_handle>(member->process))
+      broker_.send(to, commit_wanted{name, {broker_.config().broker_name}});
+  }
+  if (readers.empty()) return static_cast<void>(promise.deliver(*group));
+  group->summary.model = message_model::broadcasting;
+  const countdown open{readers.size(), [promise, group](const caf::error& why) mutable {
+                         why ? promise.deliver(why) : promise.deliver(*group);
+                       }};
+  for (const auto& one : readers) {
+    const auto count = queue_count(name, *broker_.open_topic(one.first), one.second);
+    broker_.request(broker_.handle(), get_topic_stats{one.first, count})
+      .then(
+        [=, this](const topic_stats& stats) {
+          for (const auto& [id, bounds] : stats.queues)
+            group->queues.push_back(slowest(group->summary, one.second, {one.first, id}, bounds));
+          open.finish();
+        },
+        [=](const caf::error& why) { open(why); });
+  }
+}
+
+/// With queues that were just removed, because the tool looks at them once more.
+std::int32_t broadcast_tracker::queue_count(const group_name& group, const topic_config& topic,
+                                            const std::set<client_id>& readers) {
+  auto count = std::max(topic.read_queues, topic.write_queues);
+  for (const auto& client : readers)
+    if (const auto* member = find(group, client))
+      for (const auto* known : {&member->position.pulled, &member->position.consumed})
+        for (const auto& [queue, offset] : *known)
+          if (queue.topic == topic.topic) count = std::max(count, queue.id.value + 1);
+  return count;
+}
+
+group_queue broadcast_tracker::slowest(const group_summary& group,
+                                       const std::set<client_id>& readers, const local_queue& queue,
+                                       const queue_bounds& bounds) {
+  group_queue result{queue, {}, bounds.max, bounds.max, bounds.min};
+  for (const auto& client : readers) {
+    const auto* member = find(group.group, client);
+    const bool is_running = std::ranges::binary_search(group.clients, client);
+    const auto from =
+      member == nullptr ? bounds.min : member->position.needed_from(queue, bounds, is_running);
+    result.committed = std::min(result.committed, from);
+    if (is_running && from < bounds.max) result.owner = client;
+  }
+  return result;
+}
+
+} // namespace cafmq

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "actors/broker/context/broker_context_actor.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
+
+namespace cafmq {
+
+/// The members of broadcasting groups that have joined this master, and how far they have read. It
+/// runs in the broker's actor.
+class broadcast_tracker {
+public:
+  explicit broadcast_tracker(const broker_context& broker) : broker_(broker) {}
+  broadcast_tracker(const broadcast_tracker&) = delete;
+  broadcast_tracker& operator=(const broadcast_tracker&) = delete;
+
+  /// Call it after the request was passed to its group.
+  void note_join(const join_consumer_group& joined, const caf::actor_addr& sender);
+  void note_pull(const pull_messages& pull);
+  /// True: it is a broadcasting member's response to `commit_wanted`, and no offset of its group.
+  bool take_report(const commit_offsets& report);
+
+  /// For a `describe_group` that is `fresh`. The queues of a broadcasting group have the position
+  /// of their slowest member, and an owner while a running one is behind. The members are asked for
+  /// the next request.
+  caf::result<group_description> describe(const lag_monitor_handle& monitor,
+                                          const describe_group& request);
+
+  void forget_positions(const group_name& group, const topic_name& topic);
+  void forget(const group_name& group) { members_.erase(group); }
+  void clear() { members_.clear(); }
+
+private:
+  struct broadcaster {
+    caf::actor_addr process{};
+    std::set<topic_name> topics{};
+    broadcast_position position{};
+    bool was_asked = false; ///< for its positions
+    bool is_joining = false;
+  };
+
+  broadcaster* find(const group_name& group, const client_id& client);
+  void save(const group_name& group, const client_id& client,
+            const std::vector<client_id>& running);
+  std::int32_t queue_count(const group_name& group, const topic_config& topic,
+                           const std::set<client_id>& readers);
+  group_queue slowest(const group_summary& group, const std::set<client_id>& readers,
+                      const local_queue& queue, const queue_bounds& bounds);
+  void respond(const std::shared_ptr<group_description>& group, const broadcast_members& members,
+               caf::typed_response_promise<group_description> promise);
+
+  const broker_context& broker_;
+  std::map<group_name, std::map<client_id, broadcaster>> members_;
+};
+
+} // namespace cafmq

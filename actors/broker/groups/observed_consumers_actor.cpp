@@ -1,0 +1,87 @@
+// What a broker stores about the consumers of a group.
+#include <algorithm>
+#include <utility>
+
+#include "actors/broker/groups/consumer_groups_actor.hpp"
+#include "actors/rules/group_rules.hpp"
+#include "actors/rules/read_selection.hpp"
+
+namespace cafmq {
+
+/// Not while the group is being deleted.
+void consumer_groups::store_observed(const group_name& group, const observed_consumers& observed) {
+  const auto entry = entries_.find(group);
+  if (entry == entries_.end() || !entry->second.is_closed) catalog_.store_observed(group, observed);
+}
+
+/// At once if the broker knows the group, and else when a request has created it.
+void consumer_groups::when_known(const group_name& group,
+                                 const std::function<void(const group_settings&)>& then) {
+  if (const auto* known = catalog_.find(group)) return then(*known);
+  const auto entry = entries_.find(group);
+  if (entry == entries_.end() || !entry->second.is_loading
+      || std::ssize(entry->second.waiting) > broker_.config().group_members_max)
+    return;
+  entry->second.waiting.emplace_back([=, this](const caf::expected<whole_group_handle>& made) {
+    if (const auto* known = made ? catalog_.find(group) : nullptr) then(*known);
+  });
+}
+
+void consumer_groups::note_ordered_consumer(const group_name& group) {
+  if (const auto* known = catalog_.find(group); known && known->observed.is_ordered) return;
+  when_known(group, [=, this](const group_settings& known) {
+    auto observed = known.observed;
+    if (!std::exchange(observed.is_ordered, true)) store_observed(group, observed);
+  });
+}
+
+void consumer_groups::note_subscriptions(const join_consumer_group& joined) {
+  const auto note = [this, group = joined.group,
+                     wanted = joined.subscriptions](const group_settings& known) {
+    const auto found = entries_.find(group);
+    if (found == entries_.end()) return;
+    auto& entry = found->second;
+    const auto& before = entry.unsaved_filters ? *entry.unsaved_filters : known.observed.filters;
+    auto filters = filters_after(before, wanted);
+    if (filters == before) return;
+    const bool is_scheduled = std::exchange(entry.unsaved_filters, std::move(filters)).has_value();
+    // Members that disagree would cause a write with each heartbeat.
+    constexpr std::chrono::seconds filter_store_interval{10};
+    const auto earliest = broker_.now() - filter_store_interval;
+    if (!entry.filters_stored || *entry.filters_stored <= earliest) return save_filters(group);
+    if (!is_scheduled) broker_.remind(*entry.filters_stored - earliest, filters_due{group});
+    on_listed_(std::set{group});
+  };
+  if (catalog_.find(joined.group) != nullptr || !filters_after({}, joined.subscriptions).empty())
+    when_known(joined.group, note);
+}
+
+void consumer_groups::save_filters(const group_name& group) {
+  const auto* known = catalog_.find(group);
+  const auto found = entries_.find(group);
+  if (found == entries_.end()) return;
+  auto filters = std::exchange(found->second.unsaved_filters, std::nullopt);
+  if (known == nullptr || !filters) return;
+  found->second.filters_stored = broker_.now();
+  auto observed = known->observed;
+  observed.filters = std::move(*filters);
+  store_observed(group, observed);
+}
+
+const std::vector<subscription>&
+consumer_groups::filters_of(const group_name& group,
+                            const std::vector<subscription>& stored) const {
+  const auto found = entries_.find(group);
+  return found != entries_.end() && found->second.unsaved_filters ? *found->second.unsaved_filters
+                                                                  : stored;
+}
+
+void consumer_groups::take_skipped(const group_skipped& notification) {
+  const auto* known = catalog_.find(notification.group);
+  if (known == nullptr || broker_.check_role(service::writing)) return;
+  auto observed = known->observed;
+  add_skipped(observed.skipped, notification.ranges);
+  if (observed != known->observed) store_observed(notification.group, observed);
+}
+
+} // namespace cafmq
