@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
 """House rules that no compiler checks: limits, include direction, refused names, mirrored tests, links. Says what to do instead."""
 
+import argparse
 import re
 import subprocess
 import sys
 from pathlib import Path
 
+import classes
 from links import faults_of_links
 from words import faults_of_words, legacy_names
 
 ROOT = Path(__file__).resolve().parents[2]
 LAYERS = ["messages", "config", "actors", "runtime"]  # each may include itself and those before it
-FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 REFUSED_NAMES = {"manager", "service", "impl", "util", "utils", "helper", "helpers", "handler", "processor", "wrapper", "data",
                  "common", "base"}
@@ -90,9 +91,6 @@ def faults_of(path):
     text = (ROOT / path).read_text(encoding="utf-8")
     code = strip_comments(text)
     layer = path.split("/")[0]
-    lines = text.count("\n")
-    if lines > FILE_LINES_MAX:
-        yield f"{path}: {lines} lines, more than {FILE_LINES_MAX}: name the second idea and move it out"
     for start, length in long_functions(text):
         yield f"{path}:{start}: a function of {length} lines, more than {FUNCTION_LINES_MAX}: extract a named step"
     for word in re.split(r"[/_.]", path):
@@ -232,10 +230,23 @@ def mirrored(path):
     return any(f'"{header}"' in (ROOT / test).read_text(encoding="utf-8") for test in tracked("test/*_test.cpp"))
 
 
+def faults_of_class_sizes(sources, lowers):
+    sizes = classes.sizes_of(sources)
+    listed = classes.parse_list(classes.LIST.read_text(encoding="utf-8"))
+    if lowers:
+        listed = classes.lowered(listed, sizes)
+        classes.LIST.write_text(classes.format_list(listed), encoding="utf-8")
+    return classes.faults_of_classes(sizes, listed)
+
+
 def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--lower", action="store_true", help=f"first lower the counts in {classes.LIST.name} to the present ones")
+    options = parser.parse_args()
     faults = [fault for path in tracked("*.cpp", "*.hpp") for fault in faults_of(path)]
     sources = {path: without_text((ROOT / path).read_text(encoding="utf-8")) for path in tracked("*.cpp", "*.hpp")}
     faults += faults_of_words(sources, legacy_names())
+    faults += faults_of_class_sizes(sources, options.lower)
     faults += faults_of_invariants()
     faults += faults_of_allowances()
     faults += faults_of_events()
