@@ -69,6 +69,9 @@ if(CAFMQ_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(cafmq_warnings INTERFACE -Wno-subobject-linkage) # each .cpp is included there
 endif()
 target_compile_definitions(cafmq_warnings INTERFACE CAF_ENABLE_TYPE_ID_CHECKS)
+if(NOT standalone OR CMAKE_CXX_FLAGS MATCHES NDEBUG) # another project or a packager may define it, too
+  target_compile_options(cafmq_warnings INTERFACE -UNDEBUG)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(cafmq_warnings INTERFACE -fno-semantic-interposition) # as fast as without position independence
 endif()

@@ -1,6 +1,7 @@
 #include "messages/delay.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 
 namespace cafmq {
@@ -42,6 +43,7 @@ std::optional<delay_levels> delay_levels::parse(std::string_view text) {
 }
 
 std::int32_t delay_levels::capped(std::int64_t level) const {
+  assert(level > 0);
   return static_cast<std::int32_t>(std::min<std::int64_t>(level, count()));
 }
 

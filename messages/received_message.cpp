@@ -1,6 +1,6 @@
 #include "messages/received_message.hpp"
 
-#include <cassert>
+#include <algorithm>
 #include <utility>
 
 #include "messages/codec/compression.hpp"
@@ -19,9 +19,10 @@ struct received_message::unpacked_body {
 
 struct received_message::access {
   static record_view record(const received_message& m) {
-    auto checked = check_record(m.block_.span().subspan(m.at_));
-    assert(checked.kind == record_kind::valid);
-    return checked.record;
+    // Without a valid record, as after default construction, all fields are empty.
+    if (m.at_ >= m.block_.size()) return {};
+    const auto checked = check_record(m.block_.span().subspan(m.at_));
+    return checked.kind == record_kind::valid ? checked.record : record_view{};
   }
 };
 
@@ -116,7 +117,7 @@ std::int64_t received_message::prepared_transaction_offset() const {
   return access::record(*this).prepared_transaction_offset;
 }
 std::int32_t received_message::stored_reconsume_times() const {
-  return access::record(*this).reconsume_times;
+  return std::max(access::record(*this).reconsume_times, 0); // a remoting producer sets it
 }
 
 } // namespace cafmq

@@ -1,5 +1,6 @@
 // The other controllers, and changes of their set.
 #include <algorithm>
+#include <cassert>
 
 #include "actors/controller/controller_state_actor.hpp"
 #include "actors/rules/change_text.hpp"
@@ -279,6 +280,7 @@ caf::error open_generation(controller_pointer self) {
 }
 
 void begin_next_generation(controller_pointer self) {
+  assert(self->state.next);
   constexpr int campaigns = 5;
   auto& state = self->state;
   if (state.failure) return;

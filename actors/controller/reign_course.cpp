@@ -1,6 +1,7 @@
 #include "actors/controller/reign_course.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <tuple>
 #include <utility>
 
@@ -94,6 +95,8 @@ void reign_course::hear(const report_member& report, time_point now) {
 
 void reign_course::hear(member_state one, time_point now) {
   const auto report = one.report;
+  const auto newest = one.condition ? one.condition->newest_epoch : 0;
+  if (std::max({report.epoch, report.last_epoch.number, newest}) >= master_epoch_max) return;
   auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
   compare_reach(one, name, now);
   const auto condition = one.condition.value_or(replica_condition{});
@@ -305,6 +308,11 @@ begin_reign reign_course::reign_of(const member_state& master, const registered_
     next.quorum = former->quorum;
   }
   next.reign.epoch = epoch + 1;
+  assert(next.reign.epoch > result.former_epoch
+         && next.reign.epoch > master.report.last_epoch.number);
+  assert(std::ranges::is_sorted(next.reign.in_sync));
+  assert(std::ranges::binary_search(next.reign.in_sync, next.reign.master));
+  assert(next.copy_ids.size() == next.reign.in_sync.size());
   return result;
 }
 
@@ -354,6 +362,7 @@ std::vector<begin_reign> reign_course::due(time_point now) {
       next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
     if (!next) continue;
     const auto& master = name.members.at(next->next.reign.master);
+    assert(lives(master, now));
     if (floor > 0) former = nullptr; // what it says of the replicas holds no longer
     if (former != nullptr && !former->waits_for_copies && master.standing.is_verified
         && is_in_sync_still(*former, master.report))

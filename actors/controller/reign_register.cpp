@@ -1,11 +1,13 @@
 #include "actors/controller/reign_register.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <iterator>
 #include <utility>
 
 #include "actors/controller/raft/raft_codec.hpp"
+#include "actors/support/expensive_checks.hpp"
 
 namespace cafmq {
 
@@ -123,6 +125,11 @@ bool is_sound(std::int64_t master, const std::vector<std::int64_t>& in_sync) {
   return std::ranges::is_sorted(in_sync) && std::ranges::binary_search(in_sync, master);
 }
 
+bool is_valid_entry(const std::pair<const broker_name, registered_reign>& entry) {
+  const auto& one = entry.second.reign;
+  return one.epoch > 0 && one.epoch <= master_epoch_max && is_sound(one.master, one.in_sync);
+}
+
 } // namespace
 
 std::string write_command(const reign_command& command) {
@@ -187,6 +194,7 @@ std::string reign_register::apply(std::string_view command) {
     const auto quorum = read_members(in, change.in_sync, change.copy_ids);
     is_done = in.is_done() && carry_out(std::move(change), quorum);
   }
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(reigns_, is_valid_entry));
   return is_done ? "done" : "";
 }
 
@@ -197,6 +205,8 @@ bool reign_register::carry_out(begin_reign command) {
   const auto revision = former == nullptr ? 0 : former->reign.revision;
   if (epoch != command.former_epoch || revision != command.former_revision) return false;
   if (next.reign.epoch <= epoch || !is_sound(next.reign.master, next.reign.in_sync)) return false;
+  if (next.reign.epoch > master_epoch_max) return false;
+  assert(next.copy_ids.size() == next.reign.in_sync.size());
   next.reign.revision = revision + 1;
   if (former != nullptr && former->reign.master == next.reign.master)
     next.is_pinned |= former->is_pinned;
@@ -211,6 +221,7 @@ bool reign_register::carry_out(change_in_sync command, std::int32_t quorum) {
   auto& now = found->second.reign;
   if (now.epoch != command.epoch || now.revision != command.revision) return false;
   if (!is_sound(now.master, command.in_sync)) return false;
+  assert(command.copy_ids.size() == command.in_sync.size());
   found->second.former_members = former_members(&found->second, command.in_sync);
   now.in_sync = std::move(command.in_sync);
   found->second.copy_ids = std::move(command.copy_ids);
@@ -263,6 +274,7 @@ bool reign_register::restore(std::string_view image) {
       read.reigns_[one.reign.broker] = one;
   }
   if (!in.is_done()) return false;
+  if (!std::ranges::all_of(read.reigns_, is_valid_entry)) return false;
   *this = std::move(read);
   return true;
 }

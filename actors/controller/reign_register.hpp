@@ -14,6 +14,9 @@
 
 namespace cafmq {
 
+/// Far above any real epoch, and low enough to count on from.
+inline constexpr std::int64_t master_epoch_max = std::int64_t{1} << 62;
+
 /// What the controllers have agreed on about one broker name.
 struct registered_reign {
   cafmq::reign reign;

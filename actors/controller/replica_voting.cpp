@@ -1,9 +1,11 @@
 #include <algorithm>
+#include <cassert>
 #include <tuple>
 
 #include "actors/controller/handover_rule.hpp"
 #include "actors/controller/reign_course.hpp"
 #include "actors/rules/quorum.hpp"
+#include "actors/support/expensive_checks.hpp"
 
 // D30, D31: elections that ask a quorum, and the replacement of a master that has a fault.
 
@@ -73,7 +75,10 @@ std::vector<std::int64_t> reign_course::count_votes(const registered_reign& agre
   std::erase_if(votes, [&](const vote& one) {
     return name.members.at(one.member).condition->fence != name.fence;
   });
-  return electable(set_of(agreed), votes);
+  auto winners = electable(set_of(agreed), votes);
+  assert(winners.empty()
+         || votes.size() + write_quorum(set_of(agreed)) > agreed.reign.in_sync.size()); // D30
+  return winners;
 }
 
 /// The healthiest, then the one with the least to fetch or to repair.
@@ -121,6 +126,8 @@ std::optional<begin_reign> reign_course::replacing_epoch(const registered_reign&
                   [&](std::int64_t id) { return std::ranges::count(winners, id) == 0; });
   }
   if (candidates.empty()) return std::nullopt;
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(
+    candidates, [&](std::int64_t id) { return is_intact(former, name.members.at(id).report); }));
   return reign_of(*fittest(candidates, name), &former, name, has_all::certainly);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <caf/send.hpp>
+#include <cassert>
 #include <memory>
 
 #include "actors/rules/offset_reset.hpp"
@@ -170,6 +171,7 @@ void broker_port::consumer_settings(const principal& who, const group_name& grou
 
 void broker_port::inspect_lag(const principal& who, const on_reply<lag_snapshot>& done,
                               const on_error& failed) const {
+  assert(!broker_ || broker_.node() == session_->node());
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
   make_request(session_, caf::actor_cast<lag_snapshot_handle>(broker_), caf::infinite,
                get_lag_snapshot{})

@@ -3,6 +3,7 @@
 #include <span>
 #include <vector>
 
+#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 
@@ -41,7 +42,11 @@ void append_completed(std::string& out, std::string_view bytes, std::string_view
 
 } // namespace
 
-void append_broker_properties(std::string& block) { block += encoded_broker_properties(); }
+void append_broker_properties(std::string& block) {
+  CAFMQ_EXPENSIVE_ASSERT(find_property(block, region_property).empty()
+                         && find_property(block, trace_property).empty());
+  block += encoded_broker_properties();
+}
 
 void append_with_properties(std::string& out, const record_view& record,
                             std::string_view properties, const session_facts& facts) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -35,6 +36,7 @@ public:
 
   /// Pre: its outcome is `done`, and it has receipts, all of one topic.
   void add(const settle_popped& acks, Ticket to) {
+    assert(acks.outcome == pop_outcome::done && !acks.receipts.empty());
     const auto fits = [&](const settle_popped& open) {
       return open.group == acks.group
              && open.receipts.front().queue.topic == acks.receipts.front().queue.topic

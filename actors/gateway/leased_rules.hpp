@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <cassert>
 #include <chrono>
 #include <map>
 #include <string>
@@ -28,6 +29,7 @@ public:
   /// True once for a lease that is half over: the caller asks for the next, and nobody waits.
   /// Pre: `find` has found one.
   bool claim_renewal(const std::string& broker, time_point now) {
+    assert(leases_.contains(broker));
     auto& one = leases_.at(broker);
     return now + rules_lease / 2 >= one.until && !std::exchange(one.is_renewing, true);
   }

@@ -1,6 +1,7 @@
 #include "actors/gateway/proxy_routing.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 
 #include "messages/codec/java_hash.hpp"
@@ -80,6 +81,7 @@ caf::expected<message_queue> queue_of_group(const topic_route& route, std::strin
 }
 
 broker_name broker_in_turn(const topic_route& route, std::uint32_t turn) {
+  assert(!route.brokers.empty());
   return route.brokers[turn % route.brokers.size()].broker;
 }
 

@@ -1,7 +1,9 @@
+#include <cassert>
 #include <utility>
 
 #include "actors/gateway/relay_link_actor.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
@@ -54,6 +56,10 @@ void relay_attempt::send(
 }
 
 void relay_attempt::settle(const settle_popped& request, on_reply<popped_settled> done) const {
+  assert(!request.receipts.empty());
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(request.receipts, [&](const auto& one) {
+    return one.queue.topic == request.receipts.front().queue.topic;
+  }));
   auto& link = *state_->link;
   if (link.acks && request.outcome == pop_outcome::done && port().permits(who(), request))
     return link.acks->add(request, {*this, std::move(done)});

@@ -1,6 +1,7 @@
 #include "actors/gateway/send_admission.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <functional>
 
 #include "actors/gateway/overload_log.hpp"
@@ -41,6 +42,7 @@ bool send_admission::refuses(window& sends, time_point now) const {
 }
 
 send_admission::permit send_admission::admit(std::string_view broker, time_point now) {
+  assert(is_on());
   constexpr int cohorts_per_target = 32;
   auto& sends = window_of(broker);
   if (refuses(sends, now)) {

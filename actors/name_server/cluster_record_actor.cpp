@@ -1,3 +1,4 @@
+#include <cassert>
 #include <sstream>
 
 #include "actors/name_server/name_server_state_actor.hpp"
@@ -26,6 +27,7 @@ void save_if_changed(pointer self, const char* key, const std::string& text) {
 } // namespace
 
 void change_record(pointer self, const change_kv_config& change, void (*warn)(const caf::error&)) {
+  assert(self->state.standby.parts.record.save);
   auto& standby = self->state.standby;
   auto& record = standby.parts.record;
   if (!standby.writer && !standby.parts.saves_inline) {

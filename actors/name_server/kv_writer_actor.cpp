@@ -3,6 +3,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <cassert>
 #include <utility>
 
 #include "actors/support/safe_actor.hpp"
@@ -35,6 +36,7 @@ kv_writer_handle::behavior_type kv_writer(kv_writer_handle::stateful_pointer<kv_
 } // namespace
 
 kv_writer_handle spawn_kv_writer(caf::actor_system& system, kv_storage storage) {
+  assert(storage.save);
   return system.spawn<caf::detached>(kv_writer, std::move(storage));
 }
 

@@ -15,6 +15,7 @@
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/replica_standing.hpp"
 #include "actors/support/audit_actor.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/topic_configs.hpp"
@@ -181,6 +182,7 @@ caf::result<broker_registered> take_replica(pointer self, const register_replica
   note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()),
                   capabilities);
   state.logs.add(request, self->clock().now());
+  CAFMQ_EXPENSIVE_ASSERT(!request.has_only_changes || state.routes.can_add_changes(request));
   auto added = state.routes.add(request, self->clock().now());
   state.routes.set_zone(key_of(broker), zone);
   publish(self, added.changed);

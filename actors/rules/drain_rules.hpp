@@ -47,7 +47,7 @@ struct unread_plan {
   std::vector<unread_count> whole;
 };
 
-/// Pre: `readers` includes the groups `here`. `broadcasts`: fresh descriptions of those
+/// The caller adds the groups `here` to `readers`. `broadcasts`: fresh descriptions of those
 /// that broadcast.
 unread_plan plan_unread(const broker_config& config, const topic_configs& topics,
                         const group_list& here, const cluster_readers& readers,

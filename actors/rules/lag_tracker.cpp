@@ -1,6 +1,7 @@
 #include "actors/rules/lag_tracker.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/rules/subscription_expression.hpp"
@@ -213,6 +214,7 @@ void lag_tracker::learn_time(const queue_position& message, wall_time_ms stored)
 // -- the result -----------------------------------------------------------------------------------
 
 reported_group lag_tracker::report(time_point now, wall_time_ms wall) const {
+  assert(group_);
   reported_group result{group_->description};
   auto& summary = result.group.summary;
   if (summary.model == message_model::broadcasting) result.details.accuracy = lag_accuracy::unknown;

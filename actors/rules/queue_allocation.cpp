@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/support/expensive_checks.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/errors.hpp"
@@ -168,6 +169,7 @@ auto view_of(const allocation& sharing) { return std::tie(sharing.strategy, shar
 
 queue_owners allocate(const std::vector<message_queue>& queues,
                       const std::vector<sharing_member>& members) {
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::is_sorted(members, {}, &sharing_member::client));
   assert(std::is_sorted(queues.begin(), queues.end()));
   queue_owners result(queues.size());
   std::vector<const allocation*> views;

@@ -1,6 +1,7 @@
 #include "actors/rules/queue_layout.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "messages/codec/record.hpp"
@@ -82,6 +83,7 @@ void adopt_layout(layout_record& record, queue_layout layout, std::vector<std::i
 }
 
 void agree_on_layout(layout_record& record, std::set<std::string> holders) {
+  assert(!record.is_agreed && !record.barriers.empty());
   record.is_agreed = true;
   if (holders.empty()) return record.barriers.clear();
   record.barriers.back().holders = std::move(holders);

@@ -22,7 +22,8 @@ void merge_layout(queue_layout& into, const queue_layout& other);
 void set_share(queue_layout& layout, const broker_name& broker, std::int32_t queues,
                bool is_retired);
 
-/// Equal for a route and a layout that have the same write queues. Never 0. Pre: sorted by broker.
+/// Equal for a route and a layout that have the same write queues. Never 0. It depends on the
+/// order, which in a route is by broker.
 std::int64_t fingerprint_of(const std::vector<queue_route>& route);
 std::int64_t fingerprint_of(const queue_layout& layout);
 /// Makes the layout's queues the writable ones of the route, and adds those of absent brokers.

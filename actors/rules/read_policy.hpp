@@ -75,7 +75,7 @@ struct read_policy {
 /// Whether the lanes of a group share this topic.
 bool is_split_by_lanes(const topic_name& topic, const broker_config& config);
 
-/// For a consumer's pull, or a read of its group. Pre: the group may consume the queue.
+/// For a consumer's pull, or a read of its group. It checks no permission.
 read_policy policy_for(const read_facts& facts, const pull_messages& pull);
 /// Whether and how fast a pop is served. Its messages are selected by the group's reads.
 read_policy policy_for(const read_facts& facts, const pop_messages& pop);

@@ -1,6 +1,7 @@
 #include "actors/rules/site_rules.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -165,6 +166,7 @@ wall_time_ms chosen_at(const site_role& role) {
 }
 
 site_role with_choice(site_role role, wall_time_ms time) {
+  assert(role.handover.epoch == 0);
   role.handover.log_end.value = time;
   return role;
 }

@@ -44,7 +44,8 @@ struct learner_problems {
 };
 learner_problems split_problems(const site_replica& learner);
 /// The size of the store's part travels, negated, in `configured_replicas_min`. All releases read
-/// that field only of a master. Pre: `learner.problem` has the problem of its replication, if any.
+/// that field only of a master. It goes behind the problem of replication in `learner.problem`, if
+/// any.
 void add_store_problem(site_replica& learner, const std::string& text);
 
 /// In a list of `others`, this stands for a broker name that the standby needs a learner of. It has

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <cstddef>
 #include <list>
 #include <map>
@@ -24,6 +25,7 @@ public:
 
   /// Pre: it is not empty.
   Value pop() {
+    assert(size_ > 0);
     const auto queue = queues_.find(turns_.front());
     auto result = std::move(queue->second.front());
     queue->second.pop_front();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cassert>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -45,6 +46,7 @@ public:
 
   /// Pre: `has_news`.
   broker_config take() {
+    assert(has_news());
     seen_ = source_->version();
     return source_->get();
   }

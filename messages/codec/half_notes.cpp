@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <charconv>
 
 #include "messages/codec/properties.hpp"
@@ -51,6 +52,7 @@ std::vector<queue_offset> read_offsets(std::string_view text, char separator) {
 
 void encode_note(std::vector<std::uint8_t>& out, const std::vector<ended_half>& ended,
                  const settled_halves& settled, wall_time_ms now) {
+  assert(!ended.empty() && ended.size() <= halves_of_note_max);
   std::string body, ends;
   for (const auto& one : ended) {
     if (!body.empty()) body += ',';

@@ -1,5 +1,7 @@
 #include "messages/codec/properties.hpp"
 
+#include <cassert>
+
 namespace cafmq {
 
 std::string_view find_property(std::string_view block, std::string_view name) {
@@ -19,6 +21,8 @@ property_map parse_properties(std::string_view block) {
 }
 
 void append_property(std::string& block, std::string_view name, std::string_view value) {
+  assert(!name.empty() && name.find(property_separator) == name.npos
+         && name.find(property_end) == name.npos);
   block.append(name).push_back(property_separator);
   block.append(value).push_back(property_end);
 }

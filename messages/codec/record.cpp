@@ -1,6 +1,7 @@
 #include "messages/codec/record.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/crc32.hpp"
@@ -267,6 +268,8 @@ caf::expected<void> validate_drafts(std::span<const std::uint8_t> drafts, std::s
 }
 
 std::int32_t stamp_record(std::span<std::uint8_t> bytes, const record_stamp& stamp) {
+  assert(bytes.size() >= record_fixed_bytes_v1
+         && std::cmp_less_equal(record_size(bytes), bytes.size()));
   auto* to = bytes.data();
   auto flags = load_big_endian<std::int32_t>(to + at_sys_flag);
   const auto at_body = record_layout{flags}.at_body();

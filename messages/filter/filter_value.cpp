@@ -1,6 +1,7 @@
 #include "messages/filter/filter_value.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <cmath>
 #include <string>
@@ -82,6 +83,7 @@ int order_reals(double left, double right) {
 } // namespace
 
 std::optional<int> compare(const filter_value& left, const filter_value& right) {
+  assert(left.is != value_type::unknown && right.is != value_type::unknown);
   if (left.is == value_type::text && right.is == value_type::text)
     return order(left.text, right.text);
   if (left.is == value_type::text) {

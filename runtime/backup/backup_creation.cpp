@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cassert>
 #include <fcntl.h>
 #include <map>
 
@@ -72,8 +73,9 @@ public:
   }
 
   /// Reads again what may have changed since the snapshot. If it is the same, the broker has only
-  /// appended. Error: system_busy if not. Pre: `sources` were copied last.
+  /// appended. Error: system_busy if not. For the `sources` that were copied last.
   caf::expected<void> check_only_appended(const std::vector<snapshot_file>& sources) const {
+    assert(sources.size() <= files_.size());
     std::vector<bool> is_doubtful(sources.size());
     for (std::size_t i = 0; i < sources.size(); ++i)
       is_doubtful[i] = sources[i].may_have_changed();

@@ -1,6 +1,7 @@
 #include "runtime/backup/folder_location.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -21,7 +22,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* unfinished_suffix = ".cafmq-part";
 
-/// Pre: a sync has dropped the file from the page cache, so the comparison reads the volume.
+/// The sync before it has dropped the file from the page cache, so the comparison reads the volume.
 caf::expected<void> verify_written(const open_file& file, const std::string& path,
                                    std::string_view contents) {
   constexpr std::size_t part_bytes = std::size_t{1} << 20;
@@ -129,6 +130,7 @@ caf::expected<open_file> folder_location::open_object(const std::string& object)
 
 caf::expected<bool> folder_location::get_range(const std::string& object, std::size_t at,
                                                std::size_t bytes, std::string& out) {
+  assert(bytes > 0);
   const auto file = open_object(object);
   if (!file) return file.error();
   if (!file->exists()) return false;

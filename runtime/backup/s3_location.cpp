@@ -1,6 +1,7 @@
 #include "runtime/backup/s3_location.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cctype>
 #include <charconv>
 #include <thread>
@@ -123,6 +124,7 @@ caf::expected<bool> s3_location::get(const std::string& object, std::int64_t byt
 
 caf::expected<bool> s3_location::get_range(const std::string& object, std::size_t at,
                                            std::size_t bytes, std::string& out) {
+  assert(bytes > 0);
   out.reserve(bytes);
   const auto reply = ask({"GET", "/" + prefix_ + object, {}, bytes, at}, "read", object, out);
   if (!reply) return reply.error();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <ctime>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -33,6 +34,9 @@ std::string amz_date(wall_time_ms now) {
 
 std::vector<std::string> signature_headers(const http_request& request, const signing_key& key,
                                            wall_time_ms now) {
+  assert(std::ranges::any_of(request.headers, [](const std::string& one) {
+    return one.starts_with("x-amz-content-sha256: ");
+  }));
   const auto& url = request.url;
   const auto host_at = url.find("//") + 2;
   const auto path_at = std::min(url.find_first_of("/?", host_at), url.size());

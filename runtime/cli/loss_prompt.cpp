@@ -1,6 +1,7 @@
 #include "runtime/cli/loss_prompt.hpp"
 
 #include <CLI/CLI.hpp>
+#include <cassert>
 #include <cstdio>
 #include <iostream>
 #include <map>
@@ -65,6 +66,7 @@ void confirm_loss(const result<std::vector<unread_messages>>& unread, const std:
 
 void confirm_expiry(admin& cluster, unread_query query, const std::string& fate,
                     bool is_confirmed) {
+  assert(query.older_than);
   auto text = unread_text(cluster.unread(query), fate);
   query.includes_read = true;
   const auto stored = cluster.unread(query);

@@ -13,7 +13,7 @@ class actor_set {
 public:
   actor_set();
 
-  /// `limit`: how long it may take to stop. Pre: `stop` has not been called.
+  /// `limit`: how long it may take to stop. An earlier `stop` does not apply to it.
   template <class Handle>
   void add(const Handle& actor, std::chrono::milliseconds limit) {
     insert(caf::actor_cast<caf::actor>(actor), limit);

@@ -7,6 +7,7 @@
 
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
+#include "messages/codec/record.hpp"
 #include "messages/names.hpp"
 #include "runtime/client/local_offsets_actor.hpp"
 
@@ -89,6 +90,7 @@ std::vector<popped_message> messages_in(const received_batch& batch) {
   std::vector<popped_message> messages;
   std::uint32_t at = 0;
   for (const auto delivery : content.deliveries) {
+    if (check_record(content.records.span().subspan(at)).kind != record_kind::valid) break;
     received_message message{content.records, at, broker};
     at += static_cast<std::uint32_t>(message.store_size());
     if (!batch.tags.empty() && !std::ranges::binary_search(batch.tags, message.tags())) continue;

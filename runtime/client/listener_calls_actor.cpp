@@ -1,6 +1,7 @@
 #include "runtime/client/listener_calls_actor.hpp"
 
 #include <caf/actor_system.hpp>
+#include <cassert>
 #include <utility>
 
 #include "actors/support/log.hpp"
@@ -16,6 +17,8 @@ listener_calls::listener_calls(caf::scheduled_actor* self, options wanted)
 }
 
 void listener_calls::call(std::span<const received_message> messages, completion then) {
+  assert(!messages.empty());
+  assert(messages.size() == 1 || !std::holds_alternative<message_listener>(options_.listener));
   if (const auto trace = options_.trace.lock())
     then = [end = trace->consuming(messages),
             next = std::move(then)](const consume_outcome& outcome) {

@@ -1,6 +1,7 @@
 #include "runtime/client/listener_job.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/support/log.hpp"
@@ -37,6 +38,7 @@ std::span<const received_message> listener_job::next_call() {
 }
 
 void listener_job::complete_call(const consume_outcome& outcome) {
+  assert(!current().empty());
   outcome_ = outcome;
   if (outcome.status == consume_status::success) consumed_ += current().size();
 }

@@ -48,8 +48,9 @@ ack_kind ack_for(const popped_message& message, const consume_outcome& outcome, 
     return is_closing ? ack_kind{broker, pop_outcome::untried, {}}
                       : ack_kind{broker, pop_outcome::suspended, not_begun_delay};
   if (outcome.delay_level < 0) return {broker, pop_outcome::hopeless, {}};
-  const auto level =
-    outcome.delay_level > 0 ? outcome.delay_level : first_retry_level + message.reconsume_times();
+  const auto level = outcome.delay_level > 0
+                       ? outcome.delay_level
+                       : first_retry_level + std::int64_t{message.reconsume_times()};
   return {broker, pop_outcome::again, delay_levels{}.delay(level)};
 }
 

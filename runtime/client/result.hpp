@@ -29,7 +29,7 @@ public:
 
   explicit operator bool() const { return content_.index() == 0; }
   bool has_value() const { return content_.index() == 0; }
-  /// Pre: it holds a value; throws std::bad_variant_access otherwise.
+  /// Throws std::bad_variant_access if it holds no value.
   T& value() & { return std::get<0>(content_); }
   const T& value() const& { return std::get<0>(content_); }
   T&& value() && { return std::get<0>(std::move(content_)); }
@@ -46,7 +46,7 @@ public:
   std::string message() const { return has_value() ? std::string{} : error().message(); }
   /// The same as message().
   std::string sentence() const { return message(); }
-  /// Pre: it holds no value.
+  /// Throws std::bad_variant_access if it holds a value.
   const failure& error() const { return std::get<1>(content_); }
 
 private:

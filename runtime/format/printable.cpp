@@ -1,5 +1,6 @@
 #include "runtime/format/printable.hpp"
 
+#include <cassert>
 #include <cstdio>
 
 namespace cafmq {
@@ -8,6 +9,7 @@ namespace {
 
 /// Pre: `character` is one well-formed UTF-8 character.
 char32_t code_point_of(std::string_view character) {
+  assert(!character.empty() && character.size() <= 4);
   const auto first = static_cast<unsigned char>(character.front());
   if (character.size() == 1) return first;
   char32_t code = first & (0x7FU >> character.size());

@@ -1,6 +1,7 @@
 #include "runtime/migration/live_cluster.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -152,6 +153,7 @@ cluster_state live_cluster::read() {
 }
 
 const std::map<std::string, std::string>& live_cluster::settings_of(const master& broker) const {
+  assert(settings_.contains(broker.name));
   return settings_.at(broker.name);
 }
 

@@ -94,7 +94,7 @@ std::vector<step> next_steps(const cluster_state& cluster, wall_time_ms now,
 std::string why_needed(const cluster_state& cluster, const master& source, wall_time_ms now,
                        std::int64_t settle_ms);
 
-/// The topic as the targets are to have it in the end. Pre: a source has it.
+/// The topic as the targets are to have it in the end. Without queues if no source has it.
 topic_config final_config(const cluster_state& cluster, const topic_name& topic);
 
 bool is_compacted(const cluster_state& cluster, const topic_name& topic);

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/support/expensive_checks.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/link_transport.hpp"
 #include "runtime/net/offloaded_scribe.hpp"
@@ -246,10 +247,12 @@ caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::nat
 }
 
 std::size_t bytes_being_written(caf::io::scribe& link) {
+  CAFMQ_EXPENSIVE_ASSERT(dynamic_cast<link_scribe*>(&link) != nullptr);
   return static_cast<link_scribe&>(link).bytes_being_written();
 }
 
 bool has_unread_bytes(caf::io::scribe& link) {
+  CAFMQ_EXPENSIVE_ASSERT(dynamic_cast<link_scribe*>(&link) != nullptr);
   // A large read may have emptied a full receive buffer, which a blocked sender then refills.
   const auto& transport = static_cast<link_scribe&>(link).policy();
   int bytes = 0;

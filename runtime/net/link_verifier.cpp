@@ -1,5 +1,6 @@
 #include "runtime/net/link_verifier.hpp"
 
+#include <cassert>
 #include <cerrno>
 #include <cstring>
 #include <netinet/in.h>
@@ -17,6 +18,7 @@ namespace cafmq {
 
 caf::expected<std::shared_ptr<link_verifier>> link_verifier::start(std::shared_ptr<tls_terms> terms,
                                                                    limits bounds) {
+  assert(terms->cluster() != nullptr);
   std::shared_ptr<link_verifier> result{new link_verifier};
   result->terms_ = std::move(terms);
   result->limits_ = bounds;

@@ -33,7 +33,7 @@ public:
   /// Finds out whether the address still resolves to `ip`.
   using resolver = std::function<void(const std::string& ip, const std::function<void(bool)>&)>;
 
-  /// Pre: the last call for `address` has ended.
+  /// The caller makes one call at a time for an `address`.
   template <class Self>
   void connect(Self self, const std::string& address, const dialer& dial, const resolver& resolve,
                const on_link& then) {

@@ -23,7 +23,7 @@ std::int64_t segment_bytes_in(const std::string& directory);
 
 /// Links the commit log, records derived settings, copies Apache's users, converts its open pops
 /// and begins the first log epoch, where that is due. Apache can still open the store afterwards.
-/// It can be interrupted and repeated. Pre: `check_apache_store` found no fault. Errors:
+/// It can be interrupted and repeated. It follows a `check_apache_store` without faults. Errors:
 /// store_locked, io_error.
 caf::expected<void> prepare_store(const broker_config& broker, const rocketmq::store_setup& setup);
 

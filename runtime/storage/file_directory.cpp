@@ -1,6 +1,7 @@
 #include "runtime/storage/file_directory.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -82,6 +83,7 @@ public:
   }
 
   std::span<const std::uint8_t> view() const override {
+    assert(mapped_ != nullptr || size_ == 0);
     return {static_cast<const std::uint8_t*>(mapped_), static_cast<std::size_t>(size_)};
   }
 

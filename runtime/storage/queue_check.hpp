@@ -9,8 +9,9 @@
 
 namespace cafmq::inspection {
 
-/// Checks each unit of each consume queue against the record that it points to. Pre: the log was
-/// checked, so that the summary has its end. `lost`: its records that stand for lost messages.
+/// Checks each unit of each consume queue against the record that it points to. It follows the
+/// check of the log, whose end it takes from the summary. `lost`: its records that stand for lost
+/// messages.
 void check_queues(const stopped_store& store, const std::vector<log_gap>& lost, findings& found,
                   store_summary& summary);
 

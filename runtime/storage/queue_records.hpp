@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <optional>
 
 #include "messages/codec/record.hpp"
@@ -20,7 +21,10 @@ public:
   queue_offset first() const { return range_.first; }
   queue_offset end() const { return range_.end; }
   /// Pre: `first() <= offset < end()`.
-  queue_unit unit(queue_offset offset) const { return unit_at(*units_, offset); }
+  queue_unit unit(queue_offset offset) const {
+    assert(first() <= offset && offset < end());
+    return unit_at(*units_, offset);
+  }
 
   /// Likewise. nullopt: it has expired, or is damaged.
   std::optional<record_view> record(queue_offset offset) const {

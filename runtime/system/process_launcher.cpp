@@ -35,7 +35,7 @@ public:
     if (options.inherits_signal_mask) ::pthread_sigmask(SIG_BLOCK, nullptr, &mask_);
   }
 
-  /// A child that fails writes its errno to `report`. Pre: all signals are blocked. Neither this
+  /// A child that fails writes its errno to `report`. The caller blocks all signals. Neither this
   /// nor `execute` is inlined, so that the child overwrites no variable of its parent.
   [[gnu::noinline]] pid_t start(int report) const {
     const auto* volatile self = this;

@@ -131,7 +131,9 @@ void threaded_object_store::get(std::string name, std::int64_t at, std::int64_t 
                                 callback<byte_block> done) {
   readers_->submit(std::move(done), [=, from = backend_]() -> caf::expected<byte_block> {
     std::string part;
-    part.reserve(static_cast<std::size_t>(std::max<std::int64_t>(bytes, 0)));
+    if (at < 0 || bytes <= 0) // from a stored catalog or listing
+      return make_error(errc::store_corrupt, "object " + name + " has no such range");
+    part.reserve(static_cast<std::size_t>(bytes));
     const auto found =
       from->get_range(name, static_cast<std::size_t>(at), static_cast<std::size_t>(bytes), part);
     if (!found && code_of(found.error()) != errc::store_corrupt)

@@ -22,7 +22,8 @@ public:
   void prepare(const callback<void>& done) override;
 
   /// Drops all requests; no callback runs afterwards. A thread that hangs in the backend is
-  /// abandoned after two seconds. Pre: the caller is not a callback, unless it has stopped before.
+  /// abandoned after two seconds. It waits for the callbacks, so the first call must not come from
+  /// one.
   void stop();
 
 private:

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <iostream>
 
+#include "actors/support/expensive_checks.hpp"
 #include "support/skipping.hpp"
 
 namespace {
@@ -19,6 +20,7 @@ void cafmq::test::skip(std::string_view why) {
 int main(int count, char** arguments) {
   constexpr int skipped = 77;           // SKIP_RETURN_CODE in CMakeLists.txt
   ::setenv("CAFMQ_TEST_CORES", "8", 0); // the threads of a production machine, unless it is set
+  cafmq::set_expensive_checks(true);
   const int result = doctest::Context{count, arguments}.run();
   return result == 0 && has_skipped ? skipped : result;
 }

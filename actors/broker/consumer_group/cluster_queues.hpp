@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <map>
 #include <set>
 #include <vector>
@@ -20,7 +21,10 @@ public:
   void set(const topic_name& topic, std::vector<message_queue> queues);
   bool knows(const topic_name& topic) const { return topics_.contains(topic); }
   /// Sorted. Pre: `knows(topic)`.
-  const std::vector<message_queue>& of(const topic_name& topic) const { return topics_.at(topic); }
+  const std::vector<message_queue>& of(const topic_name& topic) const {
+    assert(knows(topic));
+    return topics_.at(topic);
+  }
   /// Forgets all topics but these, which are sorted.
   void keep(const std::vector<topic_name>& topics);
 

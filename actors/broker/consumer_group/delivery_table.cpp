@@ -1,8 +1,10 @@
 #include "actors/broker/consumer_group/delivery_table.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "actors/rules/renewals.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "config/planted_bug.hpp"
 
 namespace cafmq {
@@ -58,15 +60,18 @@ void delivery_table::hide(queue_offset offset, delivery& one, time_point until) 
   visible_.erase(offset);
   one.visible_at = until;
   hidden_.emplace(until, offset);
+  assert(hidden_.size() + visible_.size() == open_.size());
 }
 
 void delivery_table::show(queue_offset offset) {
   unschedule(offset, open_.at(offset));
   visible_.insert(offset);
+  assert(hidden_.size() + visible_.size() == open_.size());
 }
 
 /// Pre: it is hidden. The reservation ends with its invisible time.
 void delivery_table::reserve(queue_offset offset) {
+  assert(is_hidden(offset));
   show(offset);
   auto& one = open_.at(offset);
   --one.count;
@@ -80,6 +85,7 @@ void delivery_table::finish(queue_offset offset) {
   visible_.erase(offset);
   orders_.erase({known->second.order, offset});
   open_.erase(known);
+  assert(hidden_.size() + visible_.size() == open_.size() && reserved_.size() <= visible_.size());
 }
 
 void delivery_table::finish_from(queue_offset offset) {
@@ -111,6 +117,8 @@ bool delivery_table::may_go(const response& to, std::uint32_t order, queue_offse
 
 void delivery_table::deliver(response& to, queue_offset offset,
                              std::span<const std::uint8_t> record, std::uint32_t order) {
+  // M13: nobody else has it.
+  CAFMQ_EXPENSIVE_ASSERT(!is_hidden(offset));
   to.records.insert(to.records.end(), record.begin(), record.end());
   auto& one = open_[offset];
   hide(offset, one, to.now + to.wanted.invisible);

@@ -1,6 +1,7 @@
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/consumer_group/group_legacy_actor.hpp"
@@ -112,6 +113,7 @@ pull_messages question(pointer self, const local_queue& queue,
 /// For messages that nobody had yet. Pre: pops wait for them.
 void select_for_pops(popped_state& pops, pull_messages& pull) {
   const auto& topic = topic_served(pops, pull.topic);
+  assert(pops.waiting.contains(topic));
   const bool is_ordered = std::ranges::any_of(
     pops.waiting.at(topic), [](const auto& one) { return one.wanted.order != pop_order::none; });
   pull.filter = pops.filters[topic];

@@ -1,6 +1,7 @@
 #include "actors/broker/consumer_group/lite_queue.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <iterator>
 
 #include "actors/rules/lite_rules.hpp"
@@ -87,6 +88,7 @@ bool lite_queue::has_room_for(std::size_t backlogs) const {
 
 void lite_queue::seek(const std::string& name, const sync_lite_topics& request,
                       const queue_bounds& bounds, wall_time_ms wall) {
+  assert(request.start != lite_start::last);
   const auto known = backlogs_.try_emplace(name).first;
   forget_delivery(known);
   auto& one = known->second;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/rules/lite_rules.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {
@@ -31,6 +33,7 @@ caf::error lite_subscriptions::check_room(const sync_lite_topics& request,
 }
 
 caf::error lite_subscriptions::sync(const sync_lite_topics& request, time_point now) {
+  CAFMQ_EXPENSIVE_ASSERT(!check_lite_sync(request));
   const name_set named(request.names.begin(), request.names.end());
   if (auto refused = check_room(request, named)) return refused;
   auto& mine = members_[request.client];

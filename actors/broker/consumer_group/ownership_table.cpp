@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/rules/tool_client.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/names.hpp"
 
@@ -39,6 +40,7 @@ bool is_nobody(const group_member& who) { return who.client.value.empty(); }
 
 void ownership_table::enter(entry& what, state next, const group_member& owner) {
   assert(std::find(steps.begin(), steps.end(), step{what.is, next}) != steps.end());
+  assert((next == state::free) == is_nobody(owner));
   what.is = next;
   if (what.owner == owner) return;
   what.owner = owner;
@@ -86,6 +88,8 @@ ownership_table::news ownership_table::tell(const told_members& told) {
 ownership_table::news ownership_table::want(const std::vector<group_member>& sharers,
                                             const std::map<local_queue, group_member>& owners,
                                             time_point now) {
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(
+    owners, [&](const auto& one) { return std::ranges::count(sharers, one.second) > 0; }));
   told_members told;
   for (const auto& who : sharers) {
     auto [known, is_new] = members_.try_emplace(who);
@@ -182,6 +186,7 @@ bool ownership_table::is_in_use(const local_queue& queue) const {
 bool ownership_table::lock(const group_member& who, const local_queue& queue) {
   auto known = queues_.find(queue);
   if (known == queues_.end() || is_nobody(who) || known->second.owner != who) return false;
+  assert(known->second.is != state::free);
   known->second.is_locked = true;
   return true;
 }

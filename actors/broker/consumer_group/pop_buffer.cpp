@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/message.hpp"
@@ -97,6 +98,7 @@ bool pop_buffer::was_held_at(queue_offset from) const {
 }
 
 void pop_buffer::add(queue_offset offset, pulled_record record) {
+  CAFMQ_EXPENSIVE_ASSERT(messages_.empty() || messages_.back().offset < offset);
   if (auto* rest = backlog_of(record)) {
     if (offset >= rest->from) return;
     ++rest->buffered;

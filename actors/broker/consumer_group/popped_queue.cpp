@@ -1,7 +1,10 @@
 #include "actors/broker/consumer_group/popped_queue.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
+
+#include "actors/support/expensive_checks.hpp"
 
 namespace cafmq {
 
@@ -90,6 +93,7 @@ std::optional<queue_offset> popped_queue::end_without_backlogs() const {
 }
 
 void popped_queue::drop_expired(queue_offset min) {
+  assert(has_unused());
   if (std::exchange(checked_min_, min) != min && unused_.messages().front().offset < min)
     unused_.reset(unused_.as_backlogs());
 }
@@ -156,6 +160,9 @@ std::optional<std::set<std::uint32_t>> popped_queue::unfinished_before(queue_off
 
 pop_progress popped_queue::progress(const local_queue& queue, time_point now,
                                     wall_time_ms wall) const {
+  CAFMQ_EXPENSIVE_ASSERT(committed() <= next_);
+  CAFMQ_EXPENSIVE_ASSERT(
+    std::ranges::is_sorted(unused_.messages(), {}, &pop_buffer::message::offset));
   const auto end = end_without_backlogs();
   pop_progress result{queue, since_, wall, end ? *end : unused_.first().value_or(next_)};
   if (!end) result.ahead = {next_, {}, unused_.as_backlogs()};

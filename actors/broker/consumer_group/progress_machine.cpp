@@ -1,6 +1,9 @@
 #include "actors/broker/consumer_group/progress_machine.hpp"
 
 #include <algorithm>
+#include <cassert>
+
+#include "actors/support/expensive_checks.hpp"
 
 namespace cafmq {
 
@@ -155,6 +158,7 @@ void progress_machine::remove(const std::vector<group_member>& gone, ownership_t
     owners_.remove(who, how);
     if (!has_members_in(who.process)) forwarded_.erase(who.process);
   }
+  CAFMQ_EXPENSIVE_ASSERT(owners_.check_invariants().empty());
   deserted_at_ = how == ownership_table::farewell::silent ? std::optional{now} : std::nullopt;
   effects_.needs_save = effects_.needs_rebalance = true;
 }
@@ -217,12 +221,18 @@ std::optional<std::vector<queue_owner>> progress_machine::take_changed_owners(ti
   std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
     return x.queue != y.queue ? x.queue < y.queue : is_reset_mark(x) && !is_reset_mark(y);
   });
+  // O3: the log never gets two owners of a queue.
+  CAFMQ_EXPENSIVE_ASSERT(
+    std::ranges::adjacent_find(
+      all, [](const auto& x, const auto& y) { return x.queue == y.queue && !is_reset_mark(x); })
+    == all.end());
   if (!std::exchange(has_dropped_owners_, false) && all == saved_owners_) return std::nullopt;
   saved_owners_ = all;
   return all;
 }
 
 void progress_machine::confirm_grants(grant_number number) {
+  assert(number <= last_grant_);
   for (auto* grants : {&new_locks_, &new_starts_})
     std::erase_if(*grants, [=](const auto& one) { return one.second <= number; });
 }

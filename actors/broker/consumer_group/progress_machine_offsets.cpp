@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 #include <string>
 
 #include "actors/broker/consumer_group/progress_machine.hpp"
@@ -18,6 +19,7 @@ offset_table::outcome progress_machine::set_offset(const queue_position& positio
   const auto before = offsets_.find(position.queue).offset;
   const auto outcome = offsets_.commit(position);
   const auto after = offsets_.find(position.queue).offset;
+  assert(after.value >= 0 || after == before);
   if (after != before || why == progress_effects::cause::reset) {
     effects_.offset_changes.push_back({position.queue, before, after, why});
     last_committers_.erase(position.queue);
@@ -202,6 +204,7 @@ caf::error progress_machine::check_reset() const {
 
 std::optional<reset_table::ticket>
 progress_machine::reset(const std::vector<queue_position>& targets) {
+  assert(!check_reset());
   if (targets.empty()) return std::nullopt;
   if (membership_.model() == message_model::broadcasting) {
     move_choosing_members(targets);

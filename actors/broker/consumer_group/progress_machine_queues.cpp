@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "actors/broker/consumer_group/progress_machine.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "messages/errors.hpp"
 
 // Assignments, claims and locks.
@@ -12,6 +13,7 @@ void progress_machine::send_assignment(const group_member& who) {
   if (assigned.revision == 0) return;
   queue_assignment message{group_, broker_, assigned.revision, {}};
   for (auto& queue : assigned.queues) {
+    CAFMQ_EXPENSIVE_ASSERT(owners_.owner_of(queue) == who);
     if (!is_choosing(who.client)) resets_.acquire(who.client, queue);
     const auto [committed, history] = offsets_.find(queue);
     message.queues.push_back({std::move(queue), committed, history});
@@ -28,6 +30,7 @@ void progress_machine::after_owner_change(const ownership_table::news& reassigne
   for (const auto& who : reassigned)
     send_assignment(who);
   apply_resets();
+  CAFMQ_EXPENSIVE_ASSERT(owners_.check_invariants().empty());
   effects_.needs_save = effects_.may_have_free_queues = true;
 }
 

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "actors/support/expensive_checks.hpp"
+
 namespace cafmq {
 
 std::vector<message_queue> assign_queues_to(const client_id& client,
                                             const std::vector<message_queue>& queues,
                                             const std::vector<sharing_member>& members,
                                             const request_mode& mode) {
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::is_sorted(queues)
+                         && std::ranges::is_sorted(members, {}, &sharing_member::client));
   std::vector<message_queue> result;
   if (mode.pops && (mode.shared_members <= 0 || mode.shared_members >= std::ssize(members) - 1)) {
     for (const auto& queue : queues)

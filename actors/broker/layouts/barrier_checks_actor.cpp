@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 
 #include "actors/broker/layouts/layout_state_actor.hpp"
 #include "actors/rules/name_rules.hpp"
@@ -163,6 +164,7 @@ void check_lane_barrier(pointer self, const check_barrier& request, const on_unf
 void check_first_barrier_needless(pointer self, const ordered_pointer& topic,
                                   const std::function<void(bool)>& then) {
   const auto& barriers = topic->record.barriers;
+  assert(barriers.size() >= 3);
   std::set<broker_name> holders;
   for (const auto& [broker, share] : topic->record.layout)
     if (barriers[0].holders.contains(broker.value) || barriers[1].holders.contains(broker.value))

@@ -1,6 +1,7 @@
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/layouts/layout_state_actor.hpp"
@@ -30,6 +31,7 @@ bool leads_topic(pointer self, const ordered_pointer& topic) {
 
 /// Pre: `leads_topic`.
 layout_share own_share(pointer self, const ordered_topic& topic) {
+  assert(self->broker.duty() == broker_duty::leading && self->broker.open_topic(topic.name));
   const auto& config = *self->broker.open_topic(topic.name);
   if (self->ports.is_writable(config)) return {.queues = config.write_queues};
   const auto stored = topic.record.layout.find({self->broker.config().broker_name});

@@ -208,7 +208,9 @@ void exchange(pointer self) {
 void begin(pointer self, open_request one) {
   auto& state = self->state;
   const auto& policy = one.grant->policy;
-  const auto limit = policy.is_held || planted(bug::ignore_rate_limit) ? 0 : policy.rate_limit;
+  const auto limit = policy.is_held || planted(bug::ignore_rate_limit)
+                       ? 0
+                       : std::max<std::int64_t>(policy.rate_limit, 0);
   if (limit > 0 && state.limiter.size() >= limited_requests_max)
     return one.respond(
       make_error(errc::system_busy,

@@ -1,6 +1,7 @@
 #include "actors/broker/reading/rate_limiter.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 namespace cafmq {
@@ -37,6 +38,7 @@ void rate_limiter::refill(time_point now) {
 }
 
 void rate_limiter::set_rate(double per_second, time_point now) {
+  assert(per_second > 0);
   refill(now);
   rate_ = per_second;
 }
@@ -57,6 +59,7 @@ void rate_limiter::add(ticket id, request wanted, time_point now) {
 }
 
 rate_limiter::ticket rate_limiter::first() const {
+  assert(!requests_.empty());
   const topic_line* best = &topics_.at(requests_.begin()->second.wanted.topic);
   for (const auto& [topic, line] : topics_)
     if (!line.waiting.empty() && line.last.number < best->last.number) best = &line;

@@ -1,6 +1,7 @@
 #include "actors/broker/replication/copy_table.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/rules/quorum.hpp"
@@ -32,6 +33,7 @@ bool copy_table::hear(std::int64_t member, log_position position, log_position l
   const auto found = copies_.find(member);
   if (found == copies_.end()) return false;
   auto& one = found->second;
+  assert(one.heard <= now);
   if (position >= log_end) {
     one.caught_up = now;
     one.has_caught_up = true;
@@ -101,11 +103,16 @@ copies_advanced copy_table::progress(log_position log_end) const {
 }
 
 log_position copy_table::committed_in(const replica_set& set) const {
-  return committed_position(set, order_.epoch_start, [this](std::int64_t member) {
+  const auto position_of = [this](std::int64_t member) {
     if (member == master_) return log_position{INT64_MAX};
     const auto found = copies_.find(member);
     return found == copies_.end() ? log_position{} : found->second.position;
-  });
+  };
+  const auto committed = committed_position(set, order_.epoch_start, position_of);
+  const auto has_it = [&](std::int64_t member) { return position_of(member) >= committed; };
+  assert(
+    std::cmp_greater_equal(std::ranges::count_if(set.members, has_it), write_quorum(set))); // D30
+  return committed;
 }
 
 std::vector<std::int64_t> copy_table::in_sync(time_point now) const {

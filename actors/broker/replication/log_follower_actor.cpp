@@ -4,6 +4,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
@@ -116,6 +117,7 @@ void ask(follower_pointer self, const Target& target, Request request, Then then
 void copy_next(follower_pointer self);
 
 void finish_fetch(follower_pointer self) {
+  assert(self->state.fetches > 0);
   --self->state.fetches;
   copy_next(self);
 }
@@ -270,6 +272,8 @@ void begin_as_planned(follower_pointer self, const log_extent& own, const follow
                       const copy_plan& plan) {
   auto& state = self->state;
   const bool is_anew = plan.next == copy_plan::how::begin_anew;
+  assert(is_anew || plan.next == copy_plan::how::go_on);
+  assert(is_anew || other.common_end >= std::max(own.begin, other.log.begin));
   begin_copy how;
   how.keep_until = std::min(other.common_end, own.end);
   how.common_bytes = other.common_bytes;

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <caf/actor_cast.hpp>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
@@ -54,6 +55,7 @@ void probe(pointer self, std::int64_t id, const std::string& address) {
 } // namespace
 
 replica_condition condition_of(pointer self) {
+  assert(self->state.log);
   const auto& state = self->state;
   replica_condition result;
   result.tip.end = state.log->end;

@@ -1,8 +1,11 @@
 #include "actors/broker/replication/sync_members.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <iterator>
 #include <utility>
+
+#include "actors/support/expensive_checks.hpp"
 
 namespace cafmq {
 
@@ -42,6 +45,7 @@ bool sync_members::learn(const reign& now_agreed, std::int32_t quorum) {
 }
 
 change_replica_set sync_members::wanted_set(const policy& wanted) const {
+  assert(copies_.copy_ids.size() == copies_.in_sync.size());
   change_in_sync change{agreed_.broker, agreed_.epoch, agreed_.revision, {}, {}};
   const auto add = [&](std::int64_t member, const std::string& copy_id) {
     const auto place = std::ranges::lower_bound(change.in_sync, member) - change.in_sync.begin();
@@ -59,6 +63,8 @@ std::optional<change_replica_set> sync_members::next_change(time_point now, cons
   if (pending_) return std::nullopt;
   auto next = wanted_set(wanted);
   const auto& members = next.change.in_sync;
+  assert(std::ranges::is_sorted(members) && std::ranges::binary_search(members, agreed_.master));
+  assert(next.quorum < std::ssize(members));
   std::vector<std::int64_t> dropped;
   std::ranges::set_difference(agreed_.in_sync, members, std::back_inserter(dropped));
   const bool drops_running =
@@ -80,6 +86,9 @@ std::optional<change_replica_set> sync_members::next_change(time_point now, cons
 
 bool sync_members::propose() {
   if (!pending_ || pending_->change.revision != agreed_.revision) return false;
+  assert(pending_->change.epoch == agreed_.epoch);
+  // D30: acknowledgements wait for a set before the controllers hear of it.
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::count(required(), set_of(*pending_)) == 1);
   if (std::ranges::none_of(proposed_, [&](const auto& one) { return is_same(one, *pending_); }))
     proposed_.push_back(*pending_);
   return true;

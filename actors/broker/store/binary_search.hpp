@@ -2,8 +2,8 @@
 
 namespace cafmq {
 
-/// The first of from..to that `is_wanted`; `to` if there is none. Pre: all after it are wanted,
-/// too.
+/// The first of from..to that `is_wanted`; `to` if there is none. It takes all after it to be
+/// wanted, too.
 template <class Number, class IsWanted>
 Number first_wanted(Number from, Number to, IsWanted is_wanted) {
   while (from < to) {

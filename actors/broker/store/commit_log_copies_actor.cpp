@@ -184,6 +184,7 @@ caf::result<log_extent> commit_log_state::follow(const begin_copy& how) {
 }
 
 caf::result<copy_appended> commit_log_state::take_retained(const append_retained& more) {
+  close_burst(); // the request may be from before this log began to lead
   const auto end = more.staged_for
                      ? staged.add(store(), *more.staged_for, more.records.span(), now())
                      : store().append_retained(more.records.span());

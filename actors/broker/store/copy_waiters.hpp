@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cassert>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -89,6 +90,7 @@ public:
 
   void add(log_position end, time_point now, Ticket ticket,
            std::chrono::milliseconds patience = {}) {
+    assert(waiting_.empty() || waiting_.back().since <= now);
     waiting_.push_back({end, now, patience, std::move(ticket)});
   }
   /// Calls `tell(ticket, verdict)` for each who need not wait any more, in the order in which they
@@ -98,6 +100,9 @@ public:
     const auto is_settled = [&](waiter& one) {
       const auto verdict = judge(one.end, now - one.since, has_lease, one.patience);
       if (verdict == copy_verdict::wait) return false;
+      // D18: without a lease, only the copies show that no other master has taken over.
+      assert(verdict != copy_verdict::acknowledge || has_lease
+             || (rule_ != copy_rule::none && one.end <= copied_));
       tell(one.ticket, verdict);
       return true;
     };

@@ -229,11 +229,13 @@ caf::expected<void> message_store::sync() {
       repair_.fail(synced.error()); // slaves may have the burst, so its positions are taken
       return unavailable(sentence(synced.error()));
     }
+  assert(synced_ <= writer_.written());
   synced_ = writer_.written();
   return caf::unit;
 }
 
 std::vector<advanced_queue> message_store::publish(wall_time_ms now) {
+  assert(visible_ <= writer_.end() && writer_.written() == writer_.end());
   visible_ = writer_.end();
   contents_->newest_time.store(clock_.newest(), std::memory_order_relaxed);
   auto advanced = std::exchange(published_early_, {});
@@ -260,6 +262,8 @@ void message_store::undo_burst() {
   writer_.start_at(visible_);
   synced_ = std::min(synced_, visible_);
   repair_.cut_log(visible_);
+  assert(!has_burst());
+  progress().check_invariants();
 }
 
 bool message_store::probe() {
@@ -306,6 +310,7 @@ void message_store::finish_flush(const flush_job& job, const caf::error& problem
   if (job.manifest && !is_manifest_due_)
     release(std::make_shared<store_manifest>(std::exchange(manifest_, job.manifest->contents)));
   synced_ = std::max(synced_, std::min(job.log_end, visible_));
+  progress().check_invariants();
   if (is_thorough) {
     checkpoint_end_ = job.log_end;
     retention_waits_ = false; // until it finds something to wait for again
@@ -371,6 +376,7 @@ caf::expected<void> message_store::add_deletion(const topic_deletion& deletion) 
 }
 
 caf::expected<void> message_store::remove_topic(const topic_name& topic) {
+  assert(!has_burst());
   if (!may_have_messages(topic)) return caf::unit;
   // A position behind what the disk has could come to mean other messages. A broken store cannot
   // sync; its next start confines the position.
@@ -386,6 +392,7 @@ std::shared_ptr<store_scan> message_store::begin_scan(bool resumes) {
 
 /// What cannot be written stays in memory for the next call.
 void message_store::save_repairs() {
+  assert(!has_burst());
   auto& integrity = *contents_->integrity;
   for (const auto& gap : integrity.retained_damage.all())
     if (contents_->sealed.retained.snapshot()->at(gap.begin).empty())

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <cassert>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -92,6 +93,7 @@ public:
   /// Puts the records of another copy of the log in the place of damaged ones. Pre: no burst is
   /// open. Errors: as the function of this name.
   caf::expected<log_position> heal(log_position at, std::span<const std::uint8_t> records) {
+    assert(!has_burst());
     auto healed = cafmq::heal(*contents_, at, records);
     if (at >= begin() && at < cleaning_.deleted_until) { // it may lower a start that was moved
       cleaning_.is_moving_starts = false;
@@ -105,8 +107,8 @@ public:
   /// Writes the units that readers and the scan have corrected. Pre: no burst is open.
   void save_repairs();
 
-  /// Consumers that read more than `bytes` behind the end of the log are sent to this member. Pre:
-  /// nobody reads yet.
+  /// Consumers that read more than `bytes` behind the end of the log are sent to this member. It
+  /// takes no lock, so it comes before the first read.
   void send_old_reads_to(std::int64_t member, std::int64_t bytes) {
     contents_->old_reads_member = member;
     contents_->old_reads_behind = bytes;
@@ -116,7 +118,7 @@ public:
   /// and makes no segment ahead.
   void use_worker(std::function<void(file_task)> worker) { worker_ = std::move(worker); }
 
-  /// Pre: only live keys differ from those that it was opened with.
+  /// For a change of live keys only.
   void use_settings(const store_config& config) {
     contents_->config = config;
     jumps_.set_restore(config.restored_at_ms, config.restored_from_ms);
@@ -131,6 +133,7 @@ public:
   caf::expected<send_receipt> append_to_full_disk(const send_batch& batch, wall_time_ms now);
   /// What an earlier attempt has stored of a batch; nullopt: nothing. Pre: no burst is open.
   std::optional<earlier_send> find_earlier(const send_batch& batch) const {
+    assert(!has_burst());
     return find_earlier_send(*contents_, batch);
   }
   bool has_burst() const { return writer_.end() != visible_ || !burst_.empty(); }
@@ -153,8 +156,8 @@ public:
   /// Whether a write or sync has failed, so that nothing may be flushed before a probe.
   bool is_broken() const { return repair_.is_broken(); }
   bool needs_probe() const { return repair_.is_due(); }
-  /// After an error: tries to write and sync again. Returns whether sends are accepted. Pre: no
-  /// burst is open, no flush under way.
+  /// After an error: tries to write and sync again. Returns whether sends are accepted. It runs
+  /// between flushes. Pre: no burst is open.
   bool probe();
 
   /// Bytes of the log that are not known to be on the disk.

@@ -79,11 +79,17 @@ caf::expected<void> message_store::lead(std::int64_t epoch) {
   if (auto begun = contents_->epochs.begin_next(begin(), visible_, epoch); !begun) return begun;
   is_copy_ = false;
   contents_->is_copy = false;
+  assert(contents_->epochs.newest() >= epoch);
   return caf::unit;
 }
 
 caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
   assert(!has_burst());
+  if (!are_ordered(how.epochs) || how.begin.value < 0
+      || std::ranges::any_of(how.queue_starts,
+                             [](const auto& one) { return one.offset.value < 0; }))
+    return make_error(errc::invalid_parameter, "the master describes an impossible log");
+  if (!how.is_anew && how.keep_until < begin()) return unavailable("the common part has expired");
   // A full slave still follows a new master, which needs it to admit consumers.
   const bool may_begin_full = contents_->has_tier() || (!how.is_anew && has_space_left());
   if (auto reason = copy_refusal(); reason && (repair_.is_due() || !may_begin_full))
@@ -158,6 +164,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
 /// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
 caf::expected<void> message_store::cut_back(log_position end, bool is_redundant) {
   if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
+  assert(end >= begin());
   if ((!is_redundant || has_replaced_message(*contents_, end)) && !is_metadata_from(end))
     if (auto kept = set_aside_end(*contents_, end, visible_, end < acknowledged_); !kept)
       return kept;
@@ -264,6 +271,7 @@ void message_store::go_on_at(log_position end) {
   const auto shown = hidden_.empty() ? end.value : std::min(end.value, contents_->log_end.load());
   contents_->log_end.store(shown, std::memory_order_release);
   contents_->checked_from.store(std::min(contents_->checked_from.load(), end.value));
+  assert(hidden_.empty() || hidden_.back().first <= visible_);
   find_messages_end();
 }
 
@@ -291,6 +299,7 @@ log_extent message_store::extent() const {
 }
 
 caf::expected<log_position> message_store::append_retained(std::span<const std::uint8_t> records) {
+  assert(!has_burst());
   auto& retained = contents_->sealed.retained;
   const auto from = std::min(retained.end(), begin());
   auto end = from;
@@ -327,6 +336,7 @@ std::optional<std::string> message_store::copy_refusal() const {
 }
 
 caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time_ms now) {
+  assert(!has_burst());
   if (auto reason = copy_refusal(); reason && !fits_full_disk(piece)) return unavailable(*reason);
   if (piece.from != writer_.end())
     return make_error(errc::invalid_parameter, "the replicated data continues at log position "
@@ -349,7 +359,8 @@ caf::expected<void> message_store::append_piece(const log_piece& piece, wall_tim
       return caf::unit;
     }
     const bool fits =
-      is_record_at(checked, writer_.end()) && (left == 0 || writer_.has_room(checked.size));
+      is_record_at(checked, writer_.end())
+      && checked.size + blank_bytes <= (left == 0 ? contents_->log.segment_bytes() : left);
     // A master of an earlier release does not verify more than the body.
     if (const auto framed =
           checked.kind == record_kind::invalid ? check_record(bytes) : checked_record{};
@@ -398,6 +409,7 @@ caf::expected<void> message_store::append_damaged(std::span<const std::uint8_t> 
 
 /// Sees to it that the record is the next one of its queue.
 caf::expected<void> message_store::find_copied_queue(const record_view& record, wall_time_ms now) {
+  if (record.offset.value < 0 || record.queue.value < 0) return misfit(record.position);
   const bool is_same = copied_queue_ && copied_queue_->name.topic.value == record.topic
                        && copied_queue_->name.id == record.queue;
   if (!is_same) copied_queue_ = contents_->queues.find_or_add(record.topic, record.queue);
@@ -407,6 +419,7 @@ caf::expected<void> message_store::find_copied_queue(const record_view& record, 
     // What follows changes the queue at once, so that everything before must have been entered.
     if (auto written = commit(); !written) return written;
     published_early_ = publish(now);
+    if (repair_.is_broken()) return unavailable(*refusal());
     const bool is_empty = queue.units.min() == queue.units.max();
     if (record.offset < queue.next) {
       // Its topic was deleted and made again, or it began behind damage that is now copied again.
@@ -421,6 +434,9 @@ caf::expected<void> message_store::find_copied_queue(const record_view& record, 
       if (!is_empty || room >= record.offset - queue.units.max())
         redispatch::enter_lost(queue, record.offset, *gap);
     }
+    // A corrupt unit can mislead the truncation of the queue.
+    if (const auto end = queue.units.max(); end != record.offset && end != queue.units.min())
+      return misfit(record.position);
     queue.next = record.offset;
   }
   if (!is_same || !is_next) burst_.begin(copied_queue_);
@@ -437,6 +453,7 @@ std::optional<log_gap> message_store::damage_behind(log_position from, log_posit
 
 void message_store::show_published(std::vector<advanced_queue>& advanced) {
   if (holds_back_) {
+    assert(hidden_.empty() || hidden_.back().first <= visible_);
     hidden_.emplace_back(visible_, std::exchange(advanced, {}));
     return;
   }
@@ -464,6 +481,7 @@ std::vector<advanced_queue> message_store::confirm(log_position end) {
     }
     contents_->log_end.store(hidden_.front().first.value, std::memory_order_release);
     acknowledged_ = hidden_.front().first;
+    assert(acknowledged_ <= visible_);
   }
   // Without this, a crash would leave a log that an empty master may replace.
   if (!shown.empty() && manifest_.acknowledged.value == 0) static_cast<void>(save_manifest());

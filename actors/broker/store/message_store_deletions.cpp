@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
@@ -21,6 +22,7 @@ log_position divergence(const store_contents& contents, const begin_copy& how) {
 } // namespace
 
 caf::expected<void> message_store::copy_deletions(const std::vector<topic_deletion>& deletions) {
+  assert(!has_burst());
   for (const auto& one : deletions) {
     if (knows(one)) continue;
     if (auto added = add_deletion(one); !added) return added;

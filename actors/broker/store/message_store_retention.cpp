@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <utility>
 
@@ -123,6 +124,7 @@ void message_store::keep_unchecked(retention_decision& decision) {
 caf::expected<void> message_store::clean(wall_time_ms wall, int hour,
                                          const consumer_positions& consumers,
                                          std::optional<log_expiry> limit) {
+  assert(!has_burst());
   if (begin_clean(wall, hour, consumers, std::move(limit))) run_clean();
   return finish_clean(consumers);
 }

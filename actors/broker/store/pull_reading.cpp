@@ -1,6 +1,7 @@
 #include "actors/broker/store/pull_reading.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <set>
 
 #include "actors/broker/store/integrity/unit_repair.hpp"
@@ -278,6 +279,7 @@ caf::error catalog_incomplete() {
 caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,
                               const pull_messages& request, const property_filter* condition,
                               tier_access* tier, pulled_messages& reply) {
+  assert(reply.min <= request.from && request.from < reply.max);
   const auto count =
     std::min(reply.max - request.from,
              std::max<std::int64_t>(contents.opened_with.max_filter_message_size / queue_unit_bytes,

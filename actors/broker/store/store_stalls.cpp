@@ -63,7 +63,7 @@ private:
     const auto level = queue.name.id.value + 1;
     const auto waiting = backlog_from(
       queue, consumers_.committed(schedule_group, queue.name).value_or(queue_offset{}));
-    const auto late = waiting.age - contents_.delays.delay(level).count();
+    const auto late = waiting.age - contents_.delays.delay(std::max(level, 1)).count();
     if (late > overdue_after.count())
       add({store_alert::overdue_delays, waiting.count,
            "messages of delay level " + std::to_string(level) + " are overdue by "

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/support/expensive_checks.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -356,6 +357,7 @@ queue_consumer* consumer_machine::find(const message_queue& queue) {
 }
 
 consumer_effects consumer_machine::take_effects() {
+  if (expensive_checks_enabled()) check_invariants();
   const auto& group = setup_.config.consumer_group;
   if (!gained_.empty())
     effects_.push_back(client_event{queues_gained{group, std::exchange(gained_, {})}});

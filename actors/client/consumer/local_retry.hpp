@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -54,7 +55,10 @@ public:
   std::vector<queue_offset> take_due(time_point now);
   const waiting_message& at(queue_offset offset) const { return messages_.at(offset); }
   /// The smallest offset. Pre: it is not empty.
-  queue_offset first() const { return messages_.begin()->first; }
+  queue_offset first() const {
+    assert(!messages_.empty());
+    return messages_.begin()->first;
+  }
   /// When the next one becomes due; nullopt when none waits.
   std::optional<time_point> next_due() const;
   bool holds(queue_offset offset) const { return messages_.count(offset) != 0; }

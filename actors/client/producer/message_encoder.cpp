@@ -5,6 +5,7 @@
 
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/property_limit.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "config/config_check.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -181,6 +182,7 @@ void message_encoder::encode_into(outgoing_run& run, const prepared_message& m, 
 
 void message_encoder::encode_into(outgoing_run& run, std::span<const message> batch,
                                   wall_time_ms now) {
+  CAFMQ_EXPENSIVE_ASSERT(static_cast<bool>(check(batch)));
   run.drafts.clear();
   for (const auto& m : batch)
     append(run.drafts, {&m, {}, 0}, now);

@@ -44,7 +44,8 @@ public:
 
   /// Appends the draft record of a prepared message, with a unique key unless it has one.
   void append(std::vector<std::uint8_t>& drafts, const prepared_message& m, wall_time_ms now);
-  /// Notes in `send` with which others it may share a request. Pre: `m` was appended last.
+  /// Notes in `send` with which others it may share a request. It reads the properties of the last
+  /// `append`, of `m`.
   void classify(outgoing& send, const message& m, wall_time_ms now) const;
   /// A send of one message, or of a batch, on its own.
   caf::expected<outgoing_run> encode(const message& m, wall_time_ms now);

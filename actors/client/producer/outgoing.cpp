@@ -1,6 +1,7 @@
 #include "actors/client/producer/outgoing.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
@@ -20,10 +21,12 @@ send_result result_of(const record_view& record, const send_receipt& receipt,
 } // namespace
 
 send_result send_outcome::single() const {
+  assert(stored());
   return result_of(check_record(drafts_).record, first_, *where_);
 }
 
 std::vector<send_result> send_outcome::all() const {
+  assert(stored());
   std::vector<send_result> results;
   if (auto size = record_size(drafts_); size > 0) // those of a batch are alike, mostly
     results.reserve(drafts_.size() / static_cast<std::size_t>(size) + 1);

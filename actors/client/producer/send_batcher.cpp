@@ -1,6 +1,7 @@
 #include "actors/client/producer/send_batcher.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <iterator>
 
@@ -242,6 +243,7 @@ bool send_batcher::can_send(const lane& of) const {
 /// come: a lane that is not being filled waits for nobody. And only for requests that left before,
 /// so that it ends with their answers, whatever goes on to be sent. Pre: `can_send(of)`.
 bool send_batcher::is_worth_a_request(const lane& of) const {
+  assert(can_send(of));
   if (&of != of.topic->filling || !of.again.empty()) return true;
   std::size_t under_way = 0;
   for (const auto& [number, request] : flights_) // a few a broker
@@ -276,6 +278,7 @@ std::vector<send_batcher::batch> send_batcher::take_batches() {
 
 /// What leaves next for a queue. Pre: not empty.
 parcel send_batcher::next_parcel(lane& of) {
+  assert(!of.again.empty() || !of.sends.empty());
   if (of.again.empty()) {
     auto waiting = of.sends.take();
     return {byte_block{std::move(waiting.drafts)}, std::move(waiting.sends)};

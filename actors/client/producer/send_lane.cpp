@@ -1,6 +1,7 @@
 #include "actors/client/producer/send_lane.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 namespace cafmq {
@@ -42,6 +43,7 @@ bool send_lane::holds_late(std::chrono::steady_clock::time_point now) {
 }
 
 gathering send_lane::take() {
+  assert(!empty());
   auto first = std::move(waiting_.front());
   waiting_.pop_front();
   last_batch_bytes_ = std::min(first.drafts.size(), batch_bytes_max_);

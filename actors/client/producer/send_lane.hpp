@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -34,7 +35,10 @@ public:
 
   bool empty() const { return waiting_.empty(); }
   /// Sends in the batch that is being filled. Pre: not empty.
-  std::size_t newest_count() const { return waiting_.back().sends.size(); }
+  std::size_t newest_count() const {
+    assert(!empty());
+    return waiting_.back().sends.size();
+  }
   /// The batch that is being filled may get as many sends. Pre: not empty.
   bool gathers(std::size_t count) const {
     return newest_count() < count && !waiting_.back().sends.front().alone;

@@ -1,5 +1,6 @@
 #include "actors/client/producer/send_retry.hpp"
 
+#include <cassert>
 #include <cstdlib>
 #include <exception>
 
@@ -69,6 +70,7 @@ message_queue hashed_queue(const queue_choice& choice, const topic_view& view) {
 } // namespace
 
 caf::expected<message_queue> chosen_queue(const queue_choice& choice, const topic_view& view) {
+  assert(!view.write_queues.empty() || !view.route.empty());
   if (choice.queue.broker.value.empty() && !choice.selector) return hashed_queue(choice, view);
   auto queue = choice.selector ? selected_queue(choice.selector, view)
                                : caf::expected<message_queue>{choice.queue};

@@ -66,7 +66,7 @@ private:
 /// The queue that the caller chose, by itself, its selector or its key's hash
 /// (SelectMessageQueueByHash). Errors: broker_not_exist for a broker outside the route,
 /// invalid_parameter for a queue of another topic or a selector that throws.
-/// Pre: the view has writable queues.
+/// Pre: the view has writable queues or a route.
 caf::expected<message_queue> chosen_queue(const queue_choice& choice, const topic_view& view);
 
 } // namespace cafmq

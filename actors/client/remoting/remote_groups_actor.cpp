@@ -61,6 +61,7 @@ caf::result<group_joined> join(remote_pointer self, const join_consumer_group& l
     return ask_for<group_joined>(self, with_own_version(native_call(letter)),
                                  remoting::native_reply_in<group_joined>);
   }
+  if (auto unknown = check_strategy(letter.sharing)) return unknown;
   auto& member = self->state.consumers[letter.group];
   const auto sender = caf::actor_cast<group_member_handle>(self->current_sender());
   if (member.handle && member.handle != sender)

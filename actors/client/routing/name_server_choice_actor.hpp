@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -48,6 +49,7 @@ public:
   /// Has a deadline of its own, because a dead node never responds. Pre: `current`.
   template <class Reply, class Request, class Then, class Else>
   void ask(const Request& request, Then then, Else otherwise) {
+    assert(server_);
     const auto number = begin_request();
     make_request(self_, server_, caf::infinite, request)
       .then(

@@ -138,6 +138,8 @@ caf::expected<void> raft_disk::replay(std::string_view journal) {
   for (auto content = first_content(rest); content; content = first_content(rest)) {
     auto what = read(*content);
     if (!what) break;
+    if (const auto* cut = std::get_if<shortened>(&*what); cut && cut->index < memory_.first_index)
+      break;
     apply(std::move(*what));
     rest.remove_prefix(head_bytes + content->size());
   }

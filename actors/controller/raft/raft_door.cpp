@@ -1,6 +1,7 @@
 #include "actors/controller/raft/raft_door.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -32,6 +33,7 @@ raft_door::raft_door(const raft_settings& settings, raft_disk& disk, const raft_
 raft_door::~raft_door() { close(); }
 
 void raft_door::open(milliseconds now) {
+  assert(!disk_.memory().records.empty() || disk_.memory().image);
   now_ = now;
   wire_disk();
   wire_table();

@@ -65,7 +65,7 @@ public:
   using milliseconds = std::chrono::milliseconds;
   using answer = std::function<void(agreement, const std::string& result)>;
 
-  /// Pre: the disk is open.
+  /// The caller opens the disk.
   raft_node(const raft_settings& settings, raft_disk& disk, raft_ports ports);
   ~raft_node();
   raft_node(const raft_node&) = delete;

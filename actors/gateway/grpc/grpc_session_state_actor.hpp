@@ -250,7 +250,8 @@ void release_client(pointer self);
 client_identity identity_of(pointer self, const std::string& user, const client_id& client);
 /// True: another session owns the client, and gets the call.
 bool forward_to_owner(pointer self, const call& to);
-/// Null: this session owns the client from now on. Pre: the call is authenticated.
+/// Null: this session owns the client from now on. It trusts the user of the call, so
+/// authentication comes first.
 session_inbox claim_client(pointer self, const call& to);
 void forward(pointer self, const call& to, const session_inbox& owner);
 void take_forwarded(pointer self, const forwarded_call& what);

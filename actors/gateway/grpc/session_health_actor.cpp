@@ -1,3 +1,4 @@
+#include <cassert>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 #include <utility>
@@ -102,6 +103,7 @@ void take_readiness(pointer self, const readiness_changed& notification) {
 
 /// Open calls would wait for a master until their deadlines.
 void release_client(pointer self) {
+  assert(self->state.obstacle && !self->state.obstacle->empty());
   auto& session = self->state;
   const auto reason = *session.obstacle;
   wind_down(self, reason);

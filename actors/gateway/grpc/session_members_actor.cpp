@@ -47,7 +47,7 @@ void release_unless_member(pointer self, const member_key& key) {
     self->state.parts->clients->release(identity_of(self, key.user, key.client), self->address());
 }
 
-/// Creates the member, or replaces its topics. Pre: this session has claimed the client.
+/// Creates the member, or replaces its topics. It follows `claim_client`.
 caf::error enter_member(pointer self, const call& to, const principal& user, const member_key& key,
                         std::map<topic_name, subscription> topics) {
   auto& session = self->state;
@@ -197,7 +197,7 @@ void forget_members(pointer self, const std::vector<member_key>& keys) {
   }
 }
 
-/// Pre: as for `enter_member`.
+/// It follows `claim_client`, too.
 void add_topic(pointer self, const call& to, const principal& user, const member_key& key,
                const subscription& topic, const on_error& done) {
   std::map<topic_name, subscription> topics;

@@ -1,9 +1,11 @@
 #include <algorithm>
+#include <cassert>
 #include <set>
 #include <utility>
 
 #include "actors/gateway/grpc/grpc_session_state_actor.hpp"
 #include "actors/support/countdown.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -32,6 +34,10 @@ void end_renewals(member& who, const broker_name& broker, const settle_popped& m
 void settle(pointer self, const call& to, const broker_name& broker, settle_popped messages,
             const on_reply<popped_settled>& done, on_error failed,
             std::optional<wall_time_ms> visible_at = {}) {
+  assert(!messages.receipts.empty());
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(messages.receipts, [&](const auto& one) {
+    return one.queue.topic == messages.receipts.front().queue.topic;
+  }));
   auto wanted =
     request_for(self, to, messages.receipts.front().queue.topic, replica_use::reader, broker);
   if (visible_at && self->state.parts->clock() - *visible_at > lost_broker_wait.count())
@@ -102,6 +108,8 @@ using ack_entries = std::vector<std::pair<pb::Status*, delivery>>;
 /// time, but only if the broker verifies that the message is finished: its pop may be lost instead.
 void settle_acks(pointer self, const call& to, const group_name& group, const ack_entries& entries,
                  pop_outcome outcome, const countdown& open) {
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(
+    entries, [&](const auto& one) { return one.second.broker == entries.front().second.broker; }));
   if (entries.empty()) return open.finish();
   settle_popped messages{group, {}, outcome};
   for (const auto& one : entries)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <cstddef>
 #include <map>
 
@@ -11,6 +12,7 @@ class key_query_turns {
 public:
   /// The index of the broker for the query with this hash. Pre: `brokers > 0`.
   std::size_t next(std::size_t query, std::size_t brokers) {
+    assert(brokers > 0);
     if (turns_.size() >= queries_max && !turns_.contains(query)) turns_.erase(turns_.begin());
     const auto turn = turns_[query]++ % brokers;
     if (turn + 1 == brokers) turns_.erase(query);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/gateway/proxy_routing.hpp"
+#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/remoting/bodies.hpp"
@@ -50,6 +51,7 @@ errc exact_error_in(const remoting::command& response) {
 
 void proxy_table::take_request(const remoting::command& request, request_route route,
                                const remoting::answer_slip& to, time_point now) {
+  CAFMQ_EXPENSIVE_ASSERT(route.target != request_target::name_server);
   const auto repeats = route.repeats;
   const auto target = route.target;
   const bool may_be_stored = to.is_repeated && repeats == repetition::deduplicated;

@@ -33,7 +33,8 @@ inline bool admit_request(send_admission& admission, const remoting::command& re
 const remoting::answer& overload_response();
 
 /// Refuses the sends at the front of `frames`, and removes them. At three times the peak load, this
-/// must cost less than a tenth of storing them. Pre: `is_saturated`; the frames are from a socket.
+/// must cost less than a tenth of storing them. For frames from a socket, while the admission
+/// `is_saturated`.
 inline void refuse_leading_sends(std::span<const char>& frames, client_output& refusals) {
   refusals.frames.reserve(std::min<std::size_t>(frames.size(), 16'384));
   while (!frames.empty()) {

@@ -1,6 +1,7 @@
 #include "actors/gateway/remoting/request_limits.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <utility>
 
@@ -152,6 +153,7 @@ caf::expected<screened_frames> screen_requests(std::vector<char> frames) {
   };
   for (std::size_t at = 0, size = 0; at < all.size(); at += size) {
     size = screening::number_at<std::uint32_t>(all, at) + std::size_t{4};
+    assert(size <= all.size() - at);
     const auto mark = screening::number_at<std::uint32_t>(all, at + 4);
     const auto header = all.substr(at + remoting::frame_prefix_bytes, mark & 0xFFFFFF);
     ++count;

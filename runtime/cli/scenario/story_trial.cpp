@@ -51,7 +51,8 @@ bool story_trial::breaks(const std::string& promise) const {
 
 story_trial failed_trial(const std::string& death) {
   story_trial result;
-  result.broken.push_back({"the program goes on", death});
+  const bool is_assertion = death.find("Assertion `") != std::string::npos; // as glibc says it
+  result.broken.push_back({is_assertion ? "the assertions hold" : "the program goes on", death});
   return result;
 }
 

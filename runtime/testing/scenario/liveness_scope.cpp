@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/liveness_scope.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <map>
 #include <set>
 #include <utility>
@@ -133,6 +134,7 @@ std::string objection(const step& what, fault_table& faults) {
 } // namespace
 
 std::vector<std::string> processes_on(const story& of, std::size_t machine) {
+  assert(machine < of.name_servers.size() && machine < controllers_of(of).size());
   std::vector<std::string> processes;
   for (const auto& broker : broker_names(of))
     processes.push_back(members_of(of, broker).at(machine)->name);

@@ -20,7 +20,7 @@ bool is_repair(const step& what);
 
 /// What a scenario with `pause_max` has for which no cluster could keep that limit, or which its
 /// checks do not cover. Above all, only one machine may be faulty at a time. The shrinker relies on
-/// this, when it removes a repair. Pre: the scenario is otherwise valid.
+/// this, when it removes a repair. It follows all other checks of the scenario.
 std::vector<config_fault> check_liveness_scope(const story& of);
 
 } // namespace cafmq::scenario

@@ -12,7 +12,7 @@ namespace cafmq::scenario {
 
 /// Goes through the steps of a story in their order and finds those that certainly cannot be done:
 /// a thaw of what is not frozen, a change of a topic that is not there. After a step at a moment in
-/// a broker's work nothing is certain of what it touches. Pre: all names are known.
+/// a broker's work nothing is certain of what it touches. The caller checks the names.
 class step_course {
 public:
   step_course(const story& of, std::vector<config_fault>& faults);

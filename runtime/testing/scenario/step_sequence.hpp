@@ -13,7 +13,7 @@ public:
   /// The replica that is the master of a broker name now; empty: none.
   using master_lookup = std::function<std::string(const std::string& broker)>;
 
-  /// `of` must outlive it. Pre: all its names are known.
+  /// `of` must outlive it. The caller checks the names.
   explicit step_sequence(const story& of);
   step_sequence(const step_sequence&) = delete;
 

@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/step_targets.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "messages/errors.hpp"
 #include "runtime/testing/scenario/name_range.hpp"
@@ -213,7 +214,9 @@ std::vector<step> ending_steps(const story& of, const step& what, const std::vec
 std::vector<step> possible_steps(const story& of, const std::vector<step>& steps) {
   std::vector<step> all;
   for (const auto& one : steps) {
-    const auto begun = *plain_steps(of, one);
+    const auto plain = plain_steps(of, one);
+    assert(plain);
+    const auto& begun = *plain;
     std::ranges::copy(begun, std::back_inserter(all));
     std::ranges::move(ending_steps(of, one, begun), std::back_inserter(all));
   }

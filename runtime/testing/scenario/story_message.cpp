@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/story_message.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <system_error>
 
@@ -45,6 +46,7 @@ std::string message_group_of(const std::string& sender, const sender_role& role,
 }
 
 std::string key_of(const std::string& sender, const sender_role& role, std::int64_t number) {
+  assert(role.keys > 0);
   return sender + "-" + std::to_string(number / role.keys + number % role.keys);
 }
 

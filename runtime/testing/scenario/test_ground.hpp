@@ -15,7 +15,7 @@ namespace cafmq::scenario {
 inline constexpr const char* test_sender = "test";
 
 /// Where a test cluster runs: on virtual time, or with real processes. Its clients run the test's
-/// own code. Pre: all names are known.
+/// own code. The caller checks the names.
 class test_ground {
 public:
   virtual ~test_ground() = default;

@@ -5,6 +5,7 @@
 #include <caf/message_priority.hpp>
 #include <set>
 
+#include "actors/support/expensive_checks.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/register_messages.hpp"
 
@@ -202,6 +203,7 @@ deterministic_system::configuration::configuration() {
 deterministic_system::deterministic_system(std::optional<std::uint64_t> seed)
     : chance_(std::make_shared<std::mt19937_64>(seed.value_or(0))), system_(configuration_),
       scheduler_(dynamic_cast<deterministic_scheduler&>(system_.scheduler())) {
+  set_expensive_checks(true);
   if (seed) scheduler_.shuffle(*seed);
   scheduler_.clock().current_time += std::chrono::hours(1); // no clock starts at zero
   start_ = now();

@@ -206,6 +206,7 @@ client_id simulated_cluster::id_of(const std::string& name) const {
 }
 
 void simulated_cluster::wipe(const std::string& name) {
+  assert(!at(name).runs);
   auto disk = std::make_unique<faulty_directory>();
   disk->clock = clock(name);
   auto& role = at(name).role;

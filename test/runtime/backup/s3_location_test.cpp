@@ -178,7 +178,9 @@ TEST_CASE_FIXTURE(s3_stage, "s3_location: a refusal names its own cause") {
 }
 
 TEST_CASE("s3_signature: an upload signs its content type") {
-  const auto headers = signature_headers({"PUT", "http://localhost:1/b/a", "abc"}, {}, 0);
+  http_request request{"PUT", "http://localhost:1/b/a", "abc"};
+  request.headers = {"x-amz-content-sha256: 0"};
+  const auto headers = signature_headers(request, {}, 0);
   CHECK(headers.back().find("SignedHeaders=content-type;host;") != std::string::npos);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cassert>
 #include <functional>
 
 namespace cafmq {
@@ -30,6 +31,7 @@ std::size_t recall_table::find(std::string_view name, std::uint32_t hash) const 
 }
 
 void recall_table::add(std::string_view name, wall_time_ms due) {
+  assert(due > 0);
   if (4 * (size_ + expired_) >= 3 * slots_.size()) rehash();
   const auto hash = hash_of_recall(name);
   auto& one = slots_[find(name, hash)];

@@ -1,6 +1,7 @@
 #include "actors/broker/deferred/delay/waiting_level.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdlib>
 #include <utility>
 
@@ -41,6 +42,7 @@ wall_time_ms waiting_level::due_time(const record_view& record, wall_time_ms now
 }
 
 std::chrono::milliseconds waiting_level::wait(wall_time_ms now) {
+  assert(!is_empty());
   const auto first = check_record(rest_);
   if (first.kind != record_kind::valid) return {};
   return std::chrono::milliseconds{std::max<wall_time_ms>(0, due_time(first.record, now) - now)};

@@ -1,8 +1,10 @@
 #include "actors/broker/deferred/transaction/transaction_table.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
+#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/delayed_records.hpp"
 
 namespace cafmq {
@@ -40,7 +42,11 @@ transaction_table::found_half transaction_table::find(queue_offset first) const 
           place.is_held};
 }
 
-void transaction_table::hold(queue_offset offset) { at(offset).is_held = true; }
+void transaction_table::hold(queue_offset offset) {
+  assert(has(offset));
+  CAFMQ_EXPENSIVE_ASSERT(at(offset).end == transaction_end::open);
+  at(offset).is_held = true;
+}
 
 void transaction_table::release(queue_offset offset) {
   if (has(offset)) at(offset).is_held = false;

@@ -95,7 +95,8 @@ public:
 
   // -- notes ------------------------------------------------------------------------------------
 
-  /// What another master, or an earlier run, has noted there. Pre: `grow`.
+  /// What another master, or an earlier run, has noted there. It skips halves that `grow` has not
+  /// added.
   void learn(const half_note& note, queue_offset where);
   /// Ends that no note speaks of yet.
   std::vector<ended_half> take_ended();

@@ -87,7 +87,7 @@ caf::expected<void> consume_queue::find_bounds(const std::vector<std::int64_t>& 
 }
 
 /// The index of the first unit in a file that `is_wanted`; the file's number of units when there is
-/// none. Pre: behind one that is wanted are only such.
+/// none. It takes all behind a wanted one to be wanted.
 template <class IsWanted>
 caf::expected<std::int64_t> consume_queue::first_unit(const store_file& file,
                                                       IsWanted is_wanted) const {
@@ -199,7 +199,7 @@ caf::expected<void> consume_queue::save_corrections() {
   return caf::unit;
 }
 
-/// Pre: the units are in the files.
+/// For units that were in the files when they were asked for.
 caf::expected<std::vector<queue_unit>> consume_queue::read_files(std::int64_t from,
                                                                  std::int64_t to) const {
   std::vector<queue_unit> units;
@@ -229,7 +229,8 @@ void consume_queue::append(queue_offset offset, std::span<const queue_unit> unit
     written_ = min_ = tail_begin_ = offset.value;
     first_ = offset.value / units_per_file() * units_per_file();
   }
-  assert(offset.value == end());
+  assert(offset.value == end() && !units.empty());
+  assert(min_ <= end() && tail_begin_ <= written_ && written_ <= end());
   tail_.insert(tail_.end(), units.begin(), units.end());
   end_position_ = units.back().position + units.back().size;
   if (min_ == offset.value) min_position_ = units.front().position;
@@ -237,6 +238,7 @@ void consume_queue::append(queue_offset offset, std::span<const queue_unit> unit
 
 /// Pre: the units below `unit` are written.
 void consume_queue::forget_below(std::int64_t unit) {
+  assert(unit <= written_);
   if (unit <= tail_begin_) return;
   tail_.erase(tail_.begin(), tail_.begin() + (unit - tail_begin_));
   tail_begin_ = unit;
@@ -244,6 +246,7 @@ void consume_queue::forget_below(std::int64_t unit) {
 
 /// Pre: the unit is in memory.
 void consume_queue::mark_written(std::int64_t unit) {
+  assert(unit >= tail_begin_ && unit < end());
   const auto position = tail_[static_cast<std::size_t>(unit - tail_begin_)].position;
   if (!marks_.empty() && position.value < marks_.back().position.value + bytes_between_marks)
     return;
@@ -335,6 +338,7 @@ caf::expected<void> consume_queue::replace(queue_offset offset, const queue_unit
 
 /// From the back to the front, so that the files never have a blank behind a unit.
 caf::expected<void> consume_queue::prepend(std::span<const queue_unit> units) {
+  assert(!units.empty());
   note_change();
   const std::lock_guard files{files_mutex_};
   const auto from = min() + -std::ssize(units);
@@ -428,6 +432,7 @@ caf::expected<void> consume_queue::truncate(log_position end) {
     tail_begin_ = std::min(tail_begin_, cut);
     written_ = std::min(written_, cut);
     end_position_ = new_end;
+    assert(this->end() == cut && tail_begin_ <= written_ && written_ <= cut);
     prepared_.reset();
   }
   open_file_.reset();

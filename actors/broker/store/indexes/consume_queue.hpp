@@ -85,7 +85,7 @@ public:
   // -- for the writer ----------------------------------------------------------------------------
   /// Calls `observer` once, when the first or the last unit changes next.
   void on_next_change(std::function<void()> observer) { observer_ = std::move(observer); }
-  /// Where the record of the first unit lies. Pre: the queue is not empty.
+  /// Where the record of the first unit lies. Meaningless for an empty queue.
   log_position min_position() const { return min_position_; }
   /// Adds units, at least one, from `offset` on. Pre: it is `max()`, or the queue is empty: then it
   /// begins there.

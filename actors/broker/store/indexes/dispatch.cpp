@@ -103,6 +103,7 @@ record_dispatch burst_dispatch::add(const record_view& record) {
     result.needs_light_queues &= !contents_.opened_with.enable_multi_dispatch;
   }
   if (!result.takes_offset) return result;
+  assert(record.offset == run.queue->next);
   if (units_.size() == run.first_unit) run.first = record.offset;
   units_.push_back(result.unit);
   run.queue->next = record.offset + 1;
@@ -110,6 +111,7 @@ record_dispatch burst_dispatch::add(const record_view& record) {
 }
 
 void burst_dispatch::drop_last() {
+  assert(!runs_.empty());
   const auto& run = runs_.back();
   run.queue->next = run.former_next;
   if (contents_.light && run.first_unit < units_.size())
@@ -152,6 +154,7 @@ caf::expected<void> burst_dispatch::enter(wall_time_ms now, view shown,
   advanced.reserve(touched.size());
   for (auto* queue : touched) {
     queue->touched = false;
+    assert(queue->next == queue->units.max());
     if (shown == view::shown) queue->units.show_all();
     if (queue->units.unwritten() >= unwritten_units_max)
       if (auto written = queue->units.write_out(); !written) result = written;

@@ -220,9 +220,9 @@ private:
   caf::expected<void> write_file(const named_file& named);
   std::string checksums_folder() const { return folder_ + "Checksums"; }
   void load_checksums();
-  /// Pre: `files_mutex_` is held.
+  /// The caller holds `files_mutex_`.
   caf::expected<void> remove_checksums(const std::string& name);
-  /// Pre: the index is not locked. Errors: io_error, store_corrupt.
+  /// It locks the index itself. Errors: io_error, store_corrupt.
   caf::expected<void> verify(const index_file& index, std::size_t block) const;
   caf::expected<void> load_repaired();
   caf::expected<void> save_repaired();

@@ -47,7 +47,7 @@ private:
   /// Afterwards `ahead_` is empty only at the end of the written entries.
   bool read_ahead(std::int64_t& budget);
   bool open_next_file();
-  /// Pre: the index is locked. Null: the file has expired, or the scan has ended.
+  /// The caller locks the index. Null: the file has expired, or the scan has ended.
   index_file* current_file();
   bool is_misplaced() const;
   entry take_entry();

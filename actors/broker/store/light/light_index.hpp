@@ -78,7 +78,7 @@ public:
   std::optional<light_head> find(const light_key& key) const;
   /// nullopt: it has expired, or is corrupt.
   std::optional<light_entry> at(std::int64_t number) const;
-  /// The oldest entry of a queue that `is_wanted`. Pre: all entries after a wanted one are wanted.
+  /// The oldest entry of a queue that `is_wanted`. All entries after a wanted one count as wanted.
   std::optional<light_entry> oldest(const light_head& head,
                                     const std::function<bool(const light_entry&)>& is_wanted) const;
 

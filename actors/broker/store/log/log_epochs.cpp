@@ -1,6 +1,7 @@
 #include "actors/broker/store/log/log_epochs.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 #include <span>
 #include <utility>
@@ -31,6 +32,15 @@ std::optional<std::int64_t> take_number(std::string_view& text, char behind) {
 }
 
 } // namespace
+
+bool are_ordered(const std::vector<log_epoch>& epochs) {
+  log_epoch last{-1, {-1}};
+  for (const auto& one : epochs) {
+    if (one.number <= last.number || one.start <= last.start) return false;
+    last = one;
+  }
+  return true;
+}
 
 std::string write_epochs(const std::vector<log_epoch>& epochs) {
   std::string lines;
@@ -92,6 +102,9 @@ std::optional<log_position> log_epochs::rewritten_from(std::int64_t number) cons
 caf::expected<void> log_epochs::begin_next(log_position begin, log_position end,
                                            std::int64_t number) {
   auto changed = all();
+  if (!changed.empty() && changed.back().number == INT64_MAX)
+    return make_error(errc::store_corrupt, directory_.description() + "/" + epochs_path
+                                             + " leaves no number for another epoch");
   const log_epoch next{std::max(number, changed.empty() ? 1 : changed.back().number + 1),
                        changed.empty() ? begin : end};
   // Of an epoch that lies behind the new one nothing is left.
@@ -111,6 +124,7 @@ caf::expected<void> log_epochs::adopt(std::vector<log_epoch> epochs) {
 }
 
 caf::expected<void> log_epochs::replace(std::vector<log_epoch> changed) {
+  assert(are_ordered(changed));
   if (auto written = directory_.write_small(epochs_path, write_epochs(changed)); !written)
     return written;
   std::lock_guard lock{mutex_};

@@ -37,7 +37,7 @@ public:
   /// of the epoch, when that is above all others; else the next one. Error: io_error; nothing has
   /// changed then.
   caf::expected<void> begin_next(log_position begin, log_position end, std::int64_t number = 0);
-  /// This log is a copy of one with these epochs. Error: as above.
+  /// This log is a copy of one with these epochs. Pre: `are_ordered`. Error: as above.
   caf::expected<void> adopt(std::vector<log_epoch> epochs);
 
 private:
@@ -48,6 +48,8 @@ private:
   std::vector<log_epoch> epochs_;
 };
 
+/// Whether numbers and starts are not negative, and grow. Only such a list can be read back.
+bool are_ordered(const std::vector<log_epoch>& epochs);
 /// The text of the file: the number of epochs, the CRC of the lines that follow, and a line
 /// `number-start` for each.
 std::string write_epochs(const std::vector<log_epoch>& epochs);

@@ -22,7 +22,7 @@ log_position common_end(const log_extent& one, const log_extent& other);
 std::uint32_t crc_before(const store_contents& contents, log_position end, std::int32_t bytes);
 
 /// How many of the `bytes` before `end` are whole, sound records without a gap: fewer where the
-/// disk has damaged some. Pre: they are in one file.
+/// disk has damaged some. 0, unless they are in one file.
 std::int32_t sound_before(const store_contents& contents, log_position end, std::int32_t bytes);
 
 /// How this log compares to the one of the member that asks. The reign is the caller's.
@@ -41,8 +41,8 @@ caf::expected<log_piece> read_records(const store_contents& contents, log_positi
 bool is_sound_at(const store_contents& contents, log_position position);
 
 /// Calls `visit` for the intact records from `from` up to `end`, until it refuses one, and `found`
-/// for corrupt bytes that are not known yet. Returns where to continue. Pre: a record or blank
-/// begins at `from`, or it has expired.
+/// for corrupt bytes that are not known yet. Returns where to continue. A record or blank begins at
+/// `from`, unless it has expired.
 log_position
 for_each_logged(const store_contents& contents, log_position from, log_position end,
                 body_check check,

@@ -1,8 +1,10 @@
 #include "actors/broker/store/log/log_writer.hpp"
 
+#include <cassert>
 #include <utility>
 
 #include "messages/codec/record.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 
@@ -23,6 +25,8 @@ bool log_writer::has_room(std::int64_t bytes) const {
 
 caf::expected<void> log_writer::make_room(std::int64_t bytes) {
   if (has_room(bytes)) return caf::unit;
+  if (!log_.empty() && end_ > log_.capacity())
+    return make_error(errc::io_error, "a truncation of the log was cut short");
   if (!log_.empty() && end_ < log_.capacity())
     if (auto closed = close_segment(); !closed) return closed;
   if (auto written = write_out(); !written) return written;
@@ -32,15 +36,20 @@ caf::expected<void> log_writer::make_room(std::int64_t bytes) {
 caf::expected<void> log_writer::close_segment() {
   copy_borrowed();
   const auto left = log_.capacity() - end_;
-  const auto at = gathered_.size();
-  gathered_.resize(at + blank_bytes);
-  write_blank(std::span{gathered_}.subspan(at), static_cast<std::int32_t>(left));
+  assert(left >= 0);
+  if (left >= blank_bytes) { // damaged bytes of another replica may leave less
+    const auto at = gathered_.size();
+    gathered_.resize(at + blank_bytes);
+    write_blank(std::span{gathered_}.subspan(at), static_cast<std::int32_t>(left));
+  }
   if (auto written = write_out(); !written) return written;
   end_ = written_ = log_.capacity();
   return caf::unit;
 }
 
 std::span<std::uint8_t> log_writer::append(std::span<const std::uint8_t> records) {
+  assert(std::ssize(records) <= log_.capacity() - end_);
+  assert(end_ - written_ == std::ssize(gathered_) + std::ssize(borrowed_));
   copy_borrowed();
   const auto at = gathered_.size();
   gathered_.insert(gathered_.end(), records.begin(), records.end());
@@ -49,6 +58,7 @@ std::span<std::uint8_t> log_writer::append(std::span<const std::uint8_t> records
 }
 
 void log_writer::append_borrowed(std::span<const std::uint8_t> records) {
+  assert(std::ssize(records) <= log_.capacity() - end_);
   if (borrowed_.empty() && gathered_.empty()) borrowed_ = records.first(0);
   if (!gathered_.empty() || borrowed_.data() + borrowed_.size() != records.data())
     return static_cast<void>(append(records));
@@ -62,6 +72,7 @@ void log_writer::copy_borrowed() {
 }
 
 void log_writer::drop_last(std::size_t bytes) {
+  assert(borrowed_.empty() && bytes <= gathered_.size());
   gathered_.resize(gathered_.size() - bytes);
   end_ = end_ + -static_cast<std::int64_t>(bytes);
 }
@@ -69,6 +80,7 @@ void log_writer::drop_last(std::size_t bytes) {
 bool log_writer::is_full() const { return gathered_.size() >= gathered_bytes_max; }
 
 caf::expected<void> log_writer::write_out() {
+  assert(borrowed_.empty() || gathered_.empty());
   const auto bytes = borrowed_.empty() ? std::span<const std::uint8_t>{gathered_} : borrowed_;
   if (bytes.empty()) return caf::unit;
   if (auto written = log_.write(written_, bytes); !written) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cassert>
+
 #include "messages/codec/record.hpp"
 
 // When a record counts as intact: for recovery, the background scan, replication, the offline tools
@@ -21,6 +23,7 @@ inline bool is_intact_at(std::span<const std::uint8_t> bytes, log_position at) {
 /// Whether a power failure has cut off the end of the record that `bytes` begin with. Pre: it is
 /// valid.
 inline bool has_torn_end(const checked_record& checked, std::span<const std::uint8_t> bytes) {
+  assert(checked.kind == record_kind::valid);
   return is_torn(checked.record, bytes.subspan(static_cast<std::size_t>(checked.size)));
 }
 

@@ -94,7 +94,8 @@ caf::expected<void> segmented_log::append_segment(std::int64_t first, store_file
 
 caf::expected<void> segmented_log::write(log_position at, std::span<const std::uint8_t> bytes) {
   measured_ = nullptr;
-  assert(at >= begin() && at + static_cast<std::int64_t>(bytes.size()) <= capacity());
+  if (at < begin() || at >= capacity()) // after a truncation that an I/O error has cut short
+    return make_error(errc::io_error, "no segment holds log position " + std::to_string(at.value));
   auto& target = segments_[static_cast<std::size_t>((at - begin()) / segment_bytes_)];
   if (at.value - target.first + std::ssize(bytes) > segment_bytes_)
     return make_error(errc::io_error, "a write at log position " + std::to_string(at.value)
@@ -157,6 +158,7 @@ caf::expected<void> segmented_log::clear() {
 }
 
 caf::expected<void> segmented_log::remove_oldest(std::size_t count) {
+  assert(count == 0 || count < segments_.size());
   for (; count > 0; --count) {
     if (auto removed = remove_file(begin()); !removed) return removed;
     forget_oldest(1);

@@ -41,7 +41,7 @@ public:
   void make_next();
   /// Removes that file. Error: io_error.
   caf::expected<void> drop_next();
-  /// Pre: the bytes lie within one file that exists.
+  /// Error: io_error, also if no single file holds the range.
   caf::expected<void> write(log_position at, std::span<const std::uint8_t> bytes);
   /// Files that hold any of `from`..`to`; none when that is empty.
   std::vector<store_file_ptr> files_between(log_position from, log_position to) const;

@@ -25,7 +25,7 @@ std::string incomplete_folder(const store_contents& contents,
                               const store_checkpoint_contents& expected);
 
 /// A log is truncated where an epoch starts, so an old copy of a segment has another record there
-/// than its queue says. Pre: the queues are complete. Error: as `incomplete_store`.
+/// than its queue says. It follows the recovery of the queues. Error: as `incomplete_store`.
 caf::error check_epoch_starts(const store_contents& contents, log_position synced_end);
 
 /// Queues whose messages have all expired continue at their former offsets. Error: io_error.

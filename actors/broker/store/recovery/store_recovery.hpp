@@ -28,7 +28,8 @@ struct recovered_store {
 /// synced.
 bool ends_soundly(const store_contents& contents);
 
-/// Brings log, queues and index to one common end. Pre: all three and the deletions are loaded.
+/// Brings log, queues and index to one common end. It follows the loading of all three and the
+/// deletions.
 ///
 /// After a clean exit only what lies behind the queues' end is read. After a crash everything from
 /// the newest segment on that began before the checkpoint: entries of these records are dropped and

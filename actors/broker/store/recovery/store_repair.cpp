@@ -63,6 +63,7 @@ void store_repair::cut_log(log_position end) { cut_due_ = !contents_.log.truncat
 derived_files store_repair::take_written_again() { return std::exchange(written_again_, {}); }
 
 bool store_repair::run(log_position& synced, log_position end) {
+  assert(synced <= end);
   if (!broken_.empty()) {
     if (cut_due_) cut_log(end);
     if (cut_due_ || !write_log_again(synced, end)) return false;

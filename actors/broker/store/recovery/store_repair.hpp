@@ -33,8 +33,8 @@ public:
   void set_disk_full(bool is_full) { disk_full_ = is_full; }
 
   /// Tries to mend everything. Returns whether sends are accepted. `synced`: up to where the log is
-  /// on the disk; moves to its `end` when that is written again. Pre: no burst is open, no flush
-  /// under way.
+  /// on the disk; moves to its `end` when that is written again. It runs between bursts and
+  /// flushes.
   bool run(log_position& synced, log_position end);
   /// Queues and index that were written again, for the next thorough flush to sync.
   derived_files take_written_again();

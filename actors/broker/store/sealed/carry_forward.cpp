@@ -1,6 +1,7 @@
 #include "actors/broker/store/sealed/carry_forward.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <vector>
 
 #include "actors/broker/store/integrity/store_integrity.hpp"
@@ -40,6 +41,7 @@ bool carry_forward::is_exhausted() const {
 }
 
 caf::expected<log_position> carry_forward::carry(log_position begin, log_position end) {
+  assert(begin <= end && end - begin <= contents_.log.segment_bytes());
   std::vector<pending_unit> pending;
   const auto queues = contents_.queues.all();
   for (const auto& queue : queues) {

@@ -97,7 +97,7 @@ enum class expiry_cause : std::uint8_t {
 /// D23: says which records are pending: timers, delay levels, retries, open and parked
 /// transactions, unacknowledged pops, dead letters and messages within their retention, and the
 /// records from which a master learns how far these are. It uses only the store and the replicated
-/// offsets, so it works on a slave and without a master. Pre: the log is synced.
+/// offsets, so it works on a slave and without a master. Its owner syncs the log first.
 class pending_rules {
 public:
   pending_rules(const store_contents& contents, const store_config& config,

@@ -43,7 +43,7 @@ public:
   sealing_job(const sealing_job&) = delete;
   sealing_job& operator=(const sealing_job&) = delete;
 
-  /// Pre: the log is synced as far as it was when the job was made.
+  /// Its owner first syncs the log as far as it was when the job was made.
   void run();
 
   const carry_forward::tally& done() const { return steps_.done(); }

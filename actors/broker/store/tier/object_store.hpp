@@ -30,7 +30,7 @@ public:
 
   /// Succeeds when the whole object is durable, and the receiver has verified its checksum.
   virtual void put(std::string name, byte_block contents, callback<void> done) = 0;
-  /// Exactly `bytes` bytes from `at` on. Pre: `bytes` is positive.
+  /// Exactly `bytes` bytes from `at` on. A range without bytes is an error.
   virtual void get(std::string name, std::int64_t at, std::int64_t bytes,
                    callback<byte_block> done) = 0;
   /// All objects of a folder, in any order. `folder` has no final `/`; empty: those of all folders.

@@ -37,7 +37,7 @@ public:
 
   /// Deletes the files without an open message. Returns the messages that lack a copy.
   std::set<queue_entry> review(const tier_pops& pops);
-  /// Pre: `review` has seen the catalog. Error: io_error.
+  /// It follows a `review` of the catalog. Error: io_error.
   caf::expected<void> add(const tier_catalog& catalog, const delay_levels& delays,
                           const std::vector<byte_block>& records);
 

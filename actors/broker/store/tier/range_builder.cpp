@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/store/integrity/store_integrity.hpp"
@@ -130,6 +131,7 @@ range_builder::object range_builder::make_index() {
 }
 
 tier_catalog range_builder::finish() {
+  assert(current_ == sources_.size());
   std::map<local_queue, tier_queue> queues;
   for (const auto& one : std::exchange(catalog_.queues, {}))
     queues[one.queue] = one;

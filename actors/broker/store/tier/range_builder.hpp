@@ -23,7 +23,7 @@ public:
     byte_block contents;
   };
 
-  /// For the range from `catalog.uploaded_until` to `end`. Pre: it is synced and confirmed.
+  /// For the range from `catalog.uploaded_until` to `end`. The caller syncs and confirms it.
   range_builder(const store_contents& contents, const tier_policy& policy, tier_catalog catalog,
                 log_position end, std::string name, tier_sizes sizes);
 

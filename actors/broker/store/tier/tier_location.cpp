@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/broker/store/tier/tier_health.hpp"
+#include "actors/support/expensive_checks.hpp"
 
 namespace cafmq {
 
@@ -222,6 +223,7 @@ bool lacks_tier_location(const store_contents& contents) {
 }
 
 void report_missing_location(const store_contents& contents) {
+  CAFMQ_EXPENSIVE_ASSERT(!contents.has_tier());
   std::string problem;
   if (const auto catalog = contents.sealed.tier.catalog(); lacks_tier_location(contents))
     problem = "this log has tier " + catalog->lineages.front()

@@ -25,8 +25,8 @@ public:
       : catalog_(catalog), access_(access) {}
 
   using record_visitor = std::function<bool(queue_offset, std::span<const std::uint8_t>)>;
-  /// Calls `visit` from `from` to the end of its block, until it returns false. Pre: `queue` has
-  /// that offset, as for the next two. Returns `from`, or else where its lost messages end.
+  /// Calls `visit` from `from` to the end of its block, until it returns false. For an offset that
+  /// `queue` lists, like the next two. Returns `from`, or else where its lost messages end.
   caf::expected<queue_offset> read(const tier_queue& queue, queue_offset from,
                                    const record_visitor& visit);
   void read_ahead(const tier_queue& queue, queue_offset from);

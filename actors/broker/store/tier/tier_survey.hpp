@@ -18,7 +18,7 @@ std::set<std::string> deleted_by_others(const tier_catalog& catalog,
                                         const std::vector<tier_catalog>& others);
 
 /// What may be deleted now, in the store's own lineage and in those that it was granted. The
-/// catalog before the newest stays. Pre: `catalog` is confirmed, and the tier has its copy.
+/// catalog before the newest stays. Only for a confirmed `catalog` whose copy the tier has.
 std::vector<std::string> find_garbage(const tier_catalog& catalog, const object_listing& all,
                                       const tier_policy& policy);
 

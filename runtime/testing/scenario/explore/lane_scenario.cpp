@@ -73,7 +73,7 @@ std::vector<std::string> consuming_groups(story& of) {
   return groups;
 }
 
-/// Pre: the consumers push, and the topic has no type.
+/// For consumers that push, on a topic without a type.
 void make_orderly(story& of) {
   change_all<member_role>(of, [](const auto&, member_role& one) { one.in_order = true; });
   change_all<sender_role>(of, [](client_role& client, sender_role& one) {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cassert>
 #include <functional>
 #include <map>
 #include <set>
@@ -334,6 +335,9 @@ private:
 
 } // namespace
 
-void add_episodes(story& to, dice& random) { episode_writer{to, random}.write(); }
+void add_episodes(story& to, dice& random) {
+  assert(!to.brokers.empty() && !to.clients.empty());
+  episode_writer{to, random}.write();
+}
 
 } // namespace cafmq::scenario

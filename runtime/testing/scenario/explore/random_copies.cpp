@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <string>
 #include <utility>
 
@@ -152,6 +153,7 @@ void add_copies(story& to, dice& random, int quick) {
 }
 
 void add_copy_trouble(story& to, dice& random) {
+  assert(to.brokers.size() > broker_names(to).size());
   copy_trouble{to, random}.add_all();
   // An operator must decide what is to become of a lost disk, when it was the only one in sync and
   // there are controllers, or when the name servers have forgotten the slaves.

@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 namespace cafmq::scenario {
 
 void add_strict_replicas(story& to, dice& random) {
+  assert(to.brokers.size() == broker_names(to).size());
   to.is_strict = true;
   to.controllers = random.one_of({1, 3, 3});
   for (auto& master : to.brokers)

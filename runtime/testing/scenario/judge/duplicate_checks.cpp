@@ -31,7 +31,7 @@ public:
   explicit copy_rules(const evidence& seen)
       : seen_(seen), calendar_(seen.run), outages_(outages_of(seen.of, seen.run)) {}
 
-  /// Empty if the message has more copies than the faults explain. Pre: it has several.
+  /// Empty if the message has more copies than the faults explain. For one with several.
   std::vector<allowance> explain(const message_fate& message) const {
     const auto brokers = receivers_of(message);
     std::vector<allowance> reasons;

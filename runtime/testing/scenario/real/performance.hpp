@@ -26,7 +26,7 @@ public:
   caf::error open();
   story_time now() const;
   void pass_until(story_time time);
-  /// Pre: no step that needs virtual time.
+  /// For steps that need no virtual time.
   caf::error act(const step& what);
   caf::error heal();
   last_look settle(std::chrono::milliseconds limit);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cassert>
 #include <optional>
 #include <thread>
 
@@ -39,7 +40,10 @@ public:
   /// host:port, at the load balancer.
   std::string grpc_endpoint() const { return cluster_files::address_at(grpc_port_); }
   /// Pre: it has started.
-  const client& operator_client() const { return *client_; }
+  const client& operator_client() const {
+    assert(client_);
+    return *client_;
+  }
 
 private:
   local_placement reserve_ports();

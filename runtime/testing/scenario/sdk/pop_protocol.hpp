@@ -36,7 +36,7 @@ public:
   virtual void find_sources(const std::function<void(const std::set<pop_source>&)>& done) = 0;
   virtual void receive(const pop_source& from, const std::string& attempt_id,
                        const on_receive& done) = 0;
-  /// Pre: `outcome` is done or again, or hopeless after `is_last_attempt`.
+  /// `outcome` is done or again, or hopeless after `is_last_attempt`.
   virtual void settle(const delivery& what, pop_outcome outcome, std::chrono::milliseconds after,
                       const on_settle& done) = 0;
   virtual void leave(const callback& done) = 0;

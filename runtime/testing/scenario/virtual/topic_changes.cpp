@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "messages/admin.hpp"
@@ -63,6 +64,7 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
 }
 
 caf::error topic_changes::carry_out(const step& what, const std::vector<std::string>& brokers) {
+  assert(!what.topic.empty());
   std::erase_if(shrinking_, [&](const shrinking_topic& one) { return one.name == what.topic; });
   for (const auto& broker : brokers) {
     const auto master = master_of_(broker);
