@@ -11,7 +11,7 @@ source .ci/setup
 
 if [ -z "$program" ]; then
   install "${build_packages[@]}"
-  build build -- cafmq_program cafmq_library # the same objects; cmake --install needs both
+  build build -- cafmq_program cafmq_library cafmq_client # the same objects; cmake --install needs all three
   program=$PWD/build/cafmq
 fi
 install python3
