@@ -11,7 +11,6 @@
 #include "config/config_reader.hpp"
 #include "config/tls_settings.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
-#include "runtime/cli/deployment/old_proxy.hpp"
 #include "runtime/cli/deployment/rollout_rules.hpp"
 #include "runtime/cli/deployment/systemd_unit.hpp"
 #include "runtime/cli/local_cluster/rolling_restart.hpp"
@@ -29,8 +28,8 @@ namespace fs = std::filesystem;
 constexpr std::chrono::seconds balancer_rise_time{3};
 constexpr std::chrono::seconds service_stop_limit{30}; ///< TimeoutStopSec of the unit
 constexpr std::chrono::milliseconds rollout_poll_interval{500};
-/// A balancer that always chooses the same server for a client would never let it end.
-constexpr int old_proxy_drain_seconds_max = 60;
+/// While the package's preinst keeps this folder, the services start the program in it.
+constexpr const char* release_1_folder = "/usr/lib/cafmq-1.x";
 
 struct rollout_options {
   std::string folder; ///< empty: the running nodes restart with their installed files
@@ -111,9 +110,6 @@ public:
     if (!options_.folder.empty()) install_keys();
     for (const auto& name : options_.removed)
       remove({name});
-    // An old proxy goes last, because only upgraded brokers can drain it.
-    std::stable_partition(nodes_.begin(), nodes_.end(),
-                          [this](const auto& one) { return old_proxy_in(one).empty(); });
     // Stopped nodes go first, because the restarts may have to wait for them.
     std::stable_partition(nodes_.begin(), nodes_.end(),
                           [](const auto& one) { return !one.is_active(); });
@@ -144,6 +140,7 @@ private:
 
   /// What is known to fail before anything has changed, a line each.
   std::string check() {
+    if (auto problem = check_release(); !problem.empty()) return problem;
     std::string problems;
     for (const auto& node : nodes_)
       problems += unusable_paths(node.values, node.name + ".json");
@@ -162,6 +159,18 @@ private:
         problems += "the other site was removed from cluster.json, but this one is not active. Run "
                     "cafmq site promote first\n";
     return problems;
+  }
+
+  /// A name server of release 1.x closes the connection before the TLS handshake.
+  std::string check_release() const {
+    if (fs::exists(release_1_folder))
+      return "the nodes of this machine run release 1.x, so they cannot restart one by one. See "
+             "docs/upgrading.md, section Upgrade from 1.x\n";
+    const auto tls = tls_dialing_of(client_);
+    if (!tls || !*tls) return {};
+    const auto link = dial_node({host_, port_}, client_.connect_timeout, **tls);
+    return !link && code_of(link.error()) == errc::not_supported ? sentence(link.error()) + "\n"
+                                                                 : "";
   }
 
   /// Running nodes reload their keys at once, and must still reach those that have the old ones.
@@ -215,16 +224,6 @@ private:
     return *cluster_;
   }
 
-  /// As `find_old_proxy`. Also empty without a balancer, because its clients have no other proxy.
-  std::string old_proxy_in(const rollout_node& node) {
-    const auto& advertised = node.former.name_server.proxy_advertised_address;
-    if (options_.force || node.name != name_server_node || advertised.empty()
-        || advertised.starts_with(host_ + ":") || !node.is_active())
-      return {};
-    return find_old_proxy(connection(),
-                          host_ + ":" + std::to_string(node.former.name_server.listen_port));
-  }
-
   result<cluster_report> look() {
     auto site = look_at(cluster());
     // No broker of a standby site is registered, so none names the controllers.
@@ -268,17 +267,6 @@ private:
       const auto later = look();
       return later ? obstacle_to_stop(*later, host_, node.former) : later.sentence();
     });
-  }
-
-  /// `release`, and the drain of a proxy that cannot drain itself.
-  std::string prepare_stop(const rollout_node& node) {
-    if (auto why = release(node); !why.empty()) return why;
-    const auto proxy = old_proxy_in(node);
-    if (proxy.empty()) return {};
-    const std::chrono::seconds limit{
-      std::min(options_.timeout_seconds, old_proxy_drain_seconds_max)};
-    drain_old_proxy(connection(), proxy, limit);
-    return release(node); // another node may have failed meanwhile
   }
 
   /// Returns why it does not serve; empty: it does.
@@ -329,7 +317,7 @@ private:
   void update(const rollout_node& node) {
     const bool was_active = node.is_active();
     const bool waits = (was_active || options_.folder.empty()) && !options_.force;
-    if (const auto why = was_active && waits ? prepare_stop(node) : ""; !why.empty())
+    if (const auto why = was_active && waits ? release(node) : ""; !why.empty())
       fail(node.service() + " was not restarted, because " + why
            + ". See cafmq doctor, and repeat this; --force restarts it anyway");
     const bool can_roll_back =

@@ -1,0 +1,79 @@
+#include "runtime/cli/deployment/store_review.hpp"
+
+#include <filesystem>
+#include <string>
+
+#include "actors/controller/raft/raft_disk.hpp"
+#include "actors/controller/reign_register.hpp"
+#include "messages/errors.hpp"
+#include "runtime/backup/record_check.hpp"
+#include "runtime/storage/memory_directory.hpp"
+#include "runtime/storage/metadata_directory.hpp"
+
+namespace cafmq::program {
+
+namespace {
+
+/// Empty: it can be read.
+std::string problem_of_log(const std::string& root, wall_time_ms now) {
+  const auto snapshot = backup::take_snapshot(root, now);
+  if (!snapshot) return sentence(snapshot.error());
+  const backup::snapshot_file* last = nullptr;
+  for (const auto& one : snapshot->files)
+    if (one.path().starts_with("commitlog/") && one.used_bytes() > 0
+        && (last == nullptr || one.path() > last->path()))
+      last = &one;
+  if (last == nullptr) return {};
+  const auto corrupt = backup::find_corrupt_record(*last, true);
+  if (!corrupt) return sentence(corrupt.error());
+  return *corrupt ? last->path() + " has a corrupt record" : "";
+}
+
+std::string problem_of_metadata(const std::string& root) {
+  std::string unreadable;
+  auto files = files_in_directory(root + "/config");
+  files.replace = [](const std::string&, const std::string&) { return caf::expected<void>{}; };
+  files.set_aside = [&](const std::string& name) {
+    unreadable += (unreadable.empty() ? "config/" : ", config/") + name;
+  };
+  if (const auto loaded = load_metadata(files); !loaded) return sentence(loaded.error());
+  return unreadable.empty() ? "" : unreadable + " cannot be parsed";
+}
+
+/// Opening a journal rewrites it, so this opens a copy.
+std::string problem_of_journal(const std::string& file) {
+  const auto text = read_whole_file(file);
+  if (!text) return sentence(text.error());
+  if (!*text) return {};
+  memory_directory copy;
+  if (const auto done = copy.write_small("journal", **text); !done) return sentence(done.error());
+  raft_disk disk{copy};
+  if (const auto opened = disk.open(); !opened) return sentence(opened.error());
+  const auto& snapshot = disk.memory().image;
+  return snapshot && !reign_register{}.restore(snapshot->table) ? "its snapshot is corrupt" : "";
+}
+
+} // namespace
+
+std::vector<symptom> review_stores(const settings& node, wall_time_ms now) {
+  std::vector<symptom> found;
+  const auto report = [&](const std::string& path, const std::string& problem) {
+    if (!problem.empty())
+      found.push_back({symptom::weight::trouble, "cannot read " + path + ": " + problem,
+                       "Run this as its owner. If it is corrupt, let another replica or controller "
+                       "replace it: docs/operating.md"});
+  };
+  std::error_code unreadable; // the check of the disk reports that
+  if (const auto& root = node.broker.store.store_path_root_dir;
+      node.has("broker") && !root.empty()
+      && std::filesystem::exists(root + "/commitlog", unreadable)) {
+    report(root, problem_of_log(root, now));
+    report(root, problem_of_metadata(root));
+  }
+  if (const auto& root = node.controller.controller_store_path;
+      node.has("controller") && !root.empty())
+    report(root + "/journal", problem_of_journal(root + "/journal"));
+  return found;
+}
+
+} // namespace cafmq::program
