@@ -27,11 +27,16 @@ cp -al "%{cafmq_work}/root/." "%{buildroot}"
 
 %pre
 getent passwd cafmq >/dev/null || useradd --system --user-group --home-dir /var/lib/cafmq --shell /usr/sbin/nologin cafmq
+%include %{cafmq_work}/preinst
 
 %post
+[ -d /usr/lib/cafmq-1.x ] || rm -f /etc/systemd/system/cafmq@.service.d/cafmq-1.x.conf
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 # A failure here would not stop the upgrade of the next machine, so the operator restarts the nodes.
-if [ "$1" -gt 1 ] && [ -e /etc/cafmq/cluster-id ]; then
+if [ -d /usr/lib/cafmq-1.x ]; then
+  echo "cafmq: no node was restarted. The services run release 1.x until you remove /usr/lib/cafmq-1.x."
+  echo "cafmq: restart the whole cluster at once: docs/upgrading.md, section Upgrade from 1.x"
+elif [ "$1" -gt 1 ] && [ -e /etc/cafmq/cluster-id ]; then
   echo "cafmq: running nodes still use the previous program. Run: cafmq cluster rollout"
 elif [ "$1" -gt 1 ]; then
   echo "cafmq: running nodes still use the previous program. Run: systemctl try-restart 'cafmq@*'"
@@ -40,7 +45,8 @@ fi
 %preun
 if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl stop 'cafmq@*.service' || true
-  rm -f /etc/systemd/system/*.wants/cafmq@*.service
+  rm -f /etc/systemd/system/*.wants/cafmq@*.service /etc/systemd/system/cafmq@.service.d/cafmq-1.x.conf
+  rm -rf /usr/lib/cafmq-1.x
 fi
 
 %postun

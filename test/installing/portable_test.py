@@ -1,6 +1,7 @@
 """The portable archive in --package on glibc 2.28, and the .deb and the .rpm beside it in a fresh Debian without a running systemd."""
 
 import os
+import re
 import shutil
 import ssl
 import threading
@@ -132,3 +133,24 @@ def test_rpm_keeps_settings_and_messages(debian, options):
     run(*rpm, "--erase", "cafmq")
     assert shell(debian, "find /etc /usr /var/lib -path '*cafmq*' ! -type d").split() == [
         "/etc/cafmq/standalone.json.rpmsave", "/var/lib/cafmq/messages"]
+
+
+def test_rpm_keeps_the_program_of_running_1x_nodes(debian, options):
+    """Scripts stand for release 1.4, and for a systemd with a running node. test/upgrade has the real ones with the .deb."""
+    package = options.package.replace(".tar.xz", ".rpm")
+    rpm = ["rpm", "--root", debian, "--nodeps"]
+    run(*rpm, "--install", package)
+    shell(debian, "mkdir -p /run/systemd/system; rm /usr/lib/cafmq/bin/cafmq")
+    scripts = {"usr/lib/cafmq/bin/cafmq": "echo 1.4.0", "usr/bin/systemctl": 'echo "$*" >>/calls; echo cafmq@broker-a.service'}
+    for path, script in scripts.items():
+        Path(debian, path).write_text(f"#!/bin/sh\n{script}\n")
+        Path(debian, path).chmod(0o755)
+    assert "docs/upgrading.md, section Upgrade from 1.x" in call(*rpm, "--reinstall", package)
+    assert not re.search("stop|start", shell(debian, "cat /calls"))
+    start = shell(debian, "sed -n 's/^ExecStart=\\(.\\)/\\1/p' /etc/systemd/system/cafmq@.service.d/cafmq-1.x.conf")
+    assert start.endswith(" node --config /etc/cafmq/%i.json")
+    version = start.partition(" node ")[0] + " --version"
+    assert shell(debian, version) == "1.4.0"
+    assert shell(debian, f"rm -r /usr/lib/cafmq-1.x; {version}") == shell(debian, "cafmq --version") != "1.4.0"
+    run(*rpm, "--erase", "cafmq")
+    assert not shell(debian, "find /etc /usr -name 'cafmq-1.x*'")

@@ -2,5 +2,5 @@ apiVersion: v2
 name: cafmq
 description: A CafMQ cluster with automatic failover. One release per namespace.
 type: application
-version: 1.4.0
-appVersion: 1.4.0
+version: 2.0.0
+appVersion: 2.0.0

@@ -1,7 +1,7 @@
 # The defaults give config/kubernetes/cafmq.yaml, and can acknowledge a single copy: add values-production.yaml.
 # docs/installing.md says how to create the Secrets.
 image:
-  name: cafmq # with registry and tag, for example registry.example.org/cafmq:1.4.0
+  name: cafmq # with registry and tag, for example registry.example.org/cafmq:2.0.0
   pullPolicy: IfNotPresent
   pullSecrets: []
 
