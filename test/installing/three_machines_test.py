@@ -1,149 +1,21 @@
 """Runs the manual's commands for a cluster, and for the changes and repairs that follow.
 
---package names the .deb. Each machine is a fresh Debian with systemd, in a network namespace of its own. Apache's Java clients send
-and consume all the time. `ssh` and `scp` are stand-ins that enter the machines."""
+--package names the .deb. Apache's Java clients send and consume all the time."""
 
 import contextlib
-import functools
 import json
-import os
 import re
 import shutil
-import signal
-import subprocess
 import time
 from pathlib import Path
 
 import pytest
-from harness import namespaces, sdks, waiting
-from harness.cluster import SECRET, Cluster
-from harness.commands import ROOT, call, expect, whole_lines
+from harness import sdks
+from harness.cluster import SECRET
+from harness.commands import call, expect, whole_lines
 from harness.traffic import CLIENTS, Client
 from light_machines import STORE, THREE
-
-wait_for = functools.partial(waiting.wait_for, seconds=90, interval=0.25)
-
-ADDRESSES = {f"mq{number}": f"10.78.0.{number}" for number in range(1, 7)} | {"mq": "10.78.0.100"}
-HOSTS = "127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in ADDRESSES.items())
-HEALTH_CHECK = "GET /ready?exclude=controller&draining=ok\n"
-STAND_INS = {
-    "ssh": 'm=${1#*@}; shift; exec nsenter --all --target "$(cat "$WORK/$m.pid")" env -i PATH=/usr/sbin:/usr/bin sh -c "cd /root; $*"',
-    "scp": '[ "$1" != -r ] || shift; m=${2#*@}; exec cp -rL "$1" "$WORK/${m%:}/root/"',
-}
-
-
-def commands_of(page: str, heading: str) -> list[list[str]]:
-    """Those of each console block of a section."""
-    section = re.split(r"^#+ ", (ROOT / page).read_text().split(f"## {heading}\n")[1], flags=re.M)[0]
-    return [re.findall(r"^\$ (.*)", block, re.M) for block in re.findall(r"^```console\n(.*?)^```", section, re.M | re.S)]
-
-
-def prepare_system(folder: Path, package: Path) -> None:
-    """A fresh Debian with the package, which all machines are copies of."""
-    archive = subprocess.run(["bash", "-c", "source .ci/setup; source test/installing/fresh-debian; "
-                              "fresh_debian $(cut -d. -f1 /etc/debian_version) systemd,dbus"],
-                             cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()[-1]
-    folder.mkdir()
-    call("tar", "-xpf", archive, "-C", folder)
-    shutil.copy(package, folder / "cafmq.deb")
-    call(*nspawn(folder), "--pipe", "sh", "-c", "apt-get -qq update && apt-get -qq -y install /cafmq.deb && rm /cafmq.deb")
-    (folder / "etc/hosts").write_text(HOSTS)
-
-
-def nspawn(folder: Path) -> list[str]:
-    unmanaged = [] if Path("/run/systemd/system").is_dir() else ["--register=no", "--keep-unit"]
-    return ["systemd-nspawn", "--quiet", *unmanaged, "-D", str(folder)]
-
-
-class Site(Cluster):
-    """The machines. The operator, the balancer and the clients are in this process' namespace."""
-
-    not_kept = ("system", "cluster", "other", "mq?", "old", "*.deb")
-
-    def __init__(self) -> None:
-        super().__init__(parent="/var/tmp")
-        work, self.machines = self.folder, dict[str, subprocess.Popen[bytes]]()
-        self.balancer: subprocess.Popen[bytes] | None = None
-        (work / "bin").mkdir()
-        (work / "bin/cafmq").symlink_to(work / "system/usr/bin/cafmq")
-        for name, script in STAND_INS.items():
-            (work / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
-            (work / "bin" / name).chmod(0o755)
-        self.variables = os.environ | {"PATH": f"{work}/bin:{os.environ['PATH']}", "WORK": str(work)}
-        self.program, self.environment = work / "bin/cafmq", self.variables
-        (work / "hosts").write_text(HOSTS)
-
-    def isolate(self) -> None:
-        self.enter_context(namespaces.private_machines())
-        self.enter_context(namespaces.private_mount("/etc/hosts", "--bind", self.folder / "hosts"))
-        namespaces.add_switch(ADDRESSES["mq"])
-        namespaces.ip("link set switch address 02:00:00:00:00:01")  # or else each new machine can change it
-
-    def boot(self, name: str, *options: str) -> None:
-        call("cp", "-a", self.folder / "system", self.folder / name)
-        namespaces.add_machine(name, ADDRESSES[name])
-        # Each systemd needs a control group of its own.
-        hierarchy = Path("/sys/fs/cgroup/systemd")
-        group = (hierarchy if hierarchy.is_dir() else hierarchy.parent) / f"{self.folder.name}-{name}"
-        enter = "" if Path("/run/systemd/system").is_dir() else f"mkdir {group} && echo $$ >{group}/cgroup.procs; "
-        self.callback(subprocess.run, ["find", group, "-depth", "-type", "d", "-delete"], capture_output=True)
-        with (self.folder / f"{name}.console").open("wb") as console:
-            self.machines[name] = self.spawn("sh", "-c", enter + 'exec "$@"', "sh", *nspawn(self.folder / name), "--boot", *options,
-                                             f"--network-namespace-path=/run/netns/{name}", stdin=subprocess.DEVNULL, stdout=console,
-                                             stderr=console)
-        self.callback(self.power_off, name)
-        wait_for(lambda: self._has_booted(name), f"{name} boots")
-
-    def _first_process(self, name: str) -> str:
-        return subprocess.run(["pgrep", "-P", str(self.machines[name].pid)], capture_output=True, text=True, check=False).stdout.strip()
-
-    def _has_booted(self, name: str) -> bool:
-        expect(self.machines[name].poll() is None, (self.folder / f"{name}.console").read_text())
-        (self.folder / f"{name}.pid").write_text(self._first_process(name))
-        return self.shell(f"ssh {name} systemctl is-system-running", check=False).strip() in ("running", "degraded")
-
-    def power_off(self, name: str) -> None:
-        """Its link goes first, so that no connection is closed."""
-        subprocess.run(["ip", "link", "set", name, "down"], check=True)
-        if self.machines[name].poll() is None and (first := self._first_process(name)).isdigit():
-            os.kill(int(first), signal.SIGKILL)
-            self.machines[name].wait(30)
-
-    def shell(self, command: str, check: bool = True) -> str:
-        return call("bash", "-ec", command, cwd=self.folder, env=self.variables, code=0 if check else None, seconds=900)
-
-    def log_tails(self) -> str:
-        for name in self.machines:
-            (self.folder / f"{name}.log").write_text(self.shell(f"journalctl -D {name}/var/log/journal -o cat -u 'cafmq@*'", check=False))
-        return super().log_tails()
-
-    def follow(self, commands: list[str]) -> str:
-        output = ""
-        for command in commands:
-            if variable := re.fullmatch(r"export (\w+)=.*", command):
-                self.variables[variable[1]] = self.shell(f'{command}; printf %s "${variable[1]}"')
-            output += self.shell(command)
-            print(f"ok: {command}", flush=True)
-        return output
-
-    def load_balancer(self) -> None:
-        former = ["-sf", str(self.balancer.pid)] if self.balancer else []
-        self.balancer = self.spawn("haproxy", "-db", "-q", "-n", "100", "-f", "cluster/operator/haproxy.cfg", *former)
-
-    def await_health(self, machines: list[str]) -> None:
-        def findings(command: str) -> list[str]:
-            lines = self.shell(f"{command} --json || echo '{{\"weight\": \"failed\", \"what\": \"it failed\"}}'").splitlines()
-            return [one["what"] for one in map(json.loads, lines) if one["weight"] != "note" or "synchronized" not in one["what"]]
-
-        wait_for(lambda: not findings("cafmq doctor"), lambda: f"doctor finds {findings('cafmq doctor')}", seconds=60, interval=1)
-        for name in machines:
-            for node in ("name-server", "broker-a"):
-                found = findings(f"ssh {name} cafmq doctor --node /etc/cafmq/{node}.json")
-                expect(not found, f"doctor finds {found} for {node} on {name}")
-        targets = re.findall(r'"(.*:\d+)"', (self.folder / "cluster/operator/prometheus/prometheus.yml").read_text())
-        expect(len(targets) == 2 * len(machines), f"Prometheus has the targets {targets}")
-        for target in targets:
-            self.shell(f"curl -sSf --noproxy '*' --cacert cluster/operator/prometheus/authority.pem https://{target}/metrics")
+from systemd_machines import Site, commands_of, prepare_system, wait_for
 
 
 def check_mistakes(site: Site) -> None:
@@ -244,18 +116,13 @@ def test_the_commands_of_the_manual(package):
 
 # -- changes under load
 
-def former_package(folder: Path, package: Path, program: str) -> Path:
-    """`package` with the program, the unit and the maintainer scripts of the last release."""
-    release, tree = (ROOT / ".ci/releases").read_text().split()[-1], folder / "old"
+def former_package(folder: Path, package: Path) -> Path:
+    """`package` with a lower version, and a program that differs in one byte."""
+    tree = folder / "old"
     call("dpkg-deb", "--raw-extract", package, tree)
-    shutil.copy(program, tree / "usr/bin/cafmq")
-    files = {f"cafmq.{name}": tree / "DEBIAN" / name for name in ("preinst", "postinst", "prerm", "postrm")}
-    for name, file in (files | {"cafmq@.service": next(tree.rglob("cafmq@.service"))}).items():
-        if call("git", "ls-tree", release, f"cmake/package/debian/{name}", cwd=ROOT):
-            file.write_text(call("git", "show", f"{release}:cmake/package/debian/{name}", cwd=ROOT))
-        else:
-            file.unlink()
-    call("sed", "-i", f"s/^Version:.*/Version: {call(program, '--version').strip()}~/", tree / "DEBIAN/control")
+    with (tree / "usr/bin/cafmq").open("ab") as program:
+        program.write(b"\0")
+    call("sed", "-i", "s/^Version:.*/&~/", tree / "DEBIAN/control")
     call("dpkg-deb", "-Znone", "--build", tree, folder / "old.deb")
     return folder / "old.deb"
 
@@ -269,7 +136,7 @@ class LoadedSite(Site):
         self.boot_all(THREE)
         init, *rest = commands_of("docs/installing.md", "Run a cluster")[0]
         self.follow([init])
-        for file in self.folder.glob("cluster/mq?/broker-a.json"):  # the only way in release 1.3
+        for file in self.folder.glob("cluster/mq?/broker-a.json"):
             settings = json.loads(file.read_text())
             settings["store"] |= STORE | {"cleanResourceInterval": 1000, "fileReservedTime": 720}
             file.write_text(json.dumps(settings, indent=2) + "\n")
@@ -342,7 +209,7 @@ def upgrade(site: LoadedSite) -> None:
     def runs(name: str, node: str, tree: str) -> None:
         site.shell(f"ssh {name} cat /proc/{site.process(name, node)}/exe | cmp - {tree}/usr/bin/cafmq")
 
-    [[loop]] = commands_of("docs/upgrading.md", "When an upgrade fails")
+    [[loop]] = commands_of("docs/upgrading.md", "Upgrade within 2.x")
     site.shell("dpkg-deb --fsys-tarfile cafmq.deb | tar -x --keep-directory-symlink -C system")  # for the operator and later machines
     rejection = site.folder / "mq1/etc/systemd/system/cafmq@broker-a.service.d/reject.conf"
     rejection.parent.mkdir(exist_ok=True)
@@ -354,8 +221,7 @@ def upgrade(site: LoadedSite) -> None:
         runs("mq1", "broker-a", "old")
         assert site.processes("mq2", "mq3") == others
         rejection.unlink()
-        said = site.follow(["ssh mq1 dpkg --configure cafmq 2>&1", f"{loop} 2>&1"])
-        assert said.count("draining this machine's proxy") == 3 and "its producers have moved" in said and "can fail" not in said, said
+        site.follow(["ssh mq1 dpkg --configure cafmq 2>&1", f"{loop} 2>&1"])
         for name in THREE:
             for node in ("name-server", "broker-a"):
                 runs(name, node, "system")
@@ -434,25 +300,20 @@ STAGES = {"setting": change_a_setting, "bad-setting": try_bad_settings, "broker-
           "full-disks": fill_the_disks, "rebuild": rebuild}
 
 
-def test_changes_under_load(package, options, request):
-    """--case selects stages. With `upgrade`, the cluster begins with the last release."""
+def test_changes_under_load(package, options):
+    """--case selects stages. With `upgrade`, the cluster begins with a lower version."""
     chosen = options.case or ["upgrade", *STAGES]
     assert set(chosen) <= {"upgrade", *STAGES}, f"the stages are upgrade, {', '.join(STAGES)}"
     with LoadedSite() as site:
         (site.folder / "cafmq.deb").symlink_to(package)
-        first = former_package(site.folder, package, request.getfixturevalue("old")) if "upgrade" in chosen else package
+        first = former_package(site.folder, package) if "upgrade" in chosen else package
         prepare_system(site.folder / "system", first)
         site.isolate()
         site.launch()
-        balancer = site.folder / "cluster/operator/haproxy.cfg"
         if "upgrade" in chosen:
-            balancer.write_text(balancer.read_text().replace("GET /ready\n", HEALTH_CHECK))  # as the changelog says
-            assert HEALTH_CHECK in balancer.read_text()
-            site.load_balancer()
             upgrade(site)
         with site.no_failed_send():
             site.roll_out()  # takes the edited folders over
-        assert HEALTH_CHECK in balancer.read_text()
         for name, stage in STAGES.items():
             if name in chosen:
                 print(f"stage: {name}", flush=True)

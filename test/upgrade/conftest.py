@@ -1,18 +1,13 @@
-"""The former release, for the tests of a live upgrade."""
+"""The last release that had no protocol version, for the tests of the upgrade from it."""
+
+import subprocess
 
 import pytest
-from harness import sdks
 from harness.commands import ROOT
-from harness.controlled import ControlledCluster
+from packages import RELEASE_1_4
 
 
-@pytest.fixture
-def old_cluster(old):
-    with ControlledCluster(old) as cluster:
-        cluster.boot()
-        yield cluster
-
-
-@pytest.fixture
-def java(old_cluster):
-    return [*sdks.JAVA, *sdks.compile_java(old_cluster.folder, sdks.remoting_jars(), ROOT / "test/clients/java/Soak.java")]
+@pytest.fixture(scope="session")
+def release_1(options):
+    """Its program."""
+    return options.old or subprocess.check_output([ROOT / ".ci/last-release", RELEASE_1_4], text=True).strip()
