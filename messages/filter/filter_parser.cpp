@@ -221,9 +221,7 @@ private:
     const auto low = sign();
     if (!take_keyword("AND")) refuse_token("write BETWEEN 1 AND 10");
     const auto high = sign();
-    const auto is_constant = [&](node_id id) {
-      return nodes_[id].is == node_type::constant && nodes_[id].value.is != value_type::unknown;
-    };
+    const auto is_constant = [&](node_id id) { return nodes_[id].is == node_type::constant; };
     const auto first = compared(negated ? node_type::less : node_type::greater_or_equal, left, low);
     const auto second =
       compared(negated ? node_type::greater : node_type::less_or_equal, left, high);

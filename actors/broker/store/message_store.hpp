@@ -290,10 +290,10 @@ public:
   caf::expected<void> begin_copy(const cafmq::begin_copy& how);
   /// Whether that removes no record, queue or epoch, so that a checkpoint in progress stays true.
   bool keeps_files(const cafmq::begin_copy& how) const;
-  /// Opens a burst with the next piece of the copy: whole records, the blank that ends a segment,
-  /// or damaged bytes. Errors: invalid_parameter, when the log does not end where the piece begins;
-  /// store_corrupt, when a record does not fit there: what came before it is taken;
-  /// service_not_available.
+  /// Opens or, unlike the others, continues a burst with the next piece of the copy: whole records,
+  /// the blank that ends a segment, or damaged bytes. Errors: invalid_parameter, when the log does
+  /// not end where the piece begins; store_corrupt, when a record does not fit there: what came
+  /// before it is taken; service_not_available.
   caf::expected<void> append_copy(const log_piece& piece, wall_time_ms now);
   /// What the next truncation removes counts as acknowledged, whatever a crash has forgotten.
   void assume_acknowledged() { acknowledged_ = visible_; }

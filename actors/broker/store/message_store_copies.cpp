@@ -336,7 +336,6 @@ std::optional<std::string> message_store::copy_refusal() const {
 }
 
 caf::expected<void> message_store::append_copy(const log_piece& piece, wall_time_ms now) {
-  assert(!has_burst());
   if (auto reason = copy_refusal(); reason && !fits_full_disk(piece)) return unavailable(*reason);
   if (piece.from != writer_.end())
     return make_error(errc::invalid_parameter, "the replicated data continues at log position "
