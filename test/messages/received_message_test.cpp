@@ -85,4 +85,21 @@ TEST_CASE("received_message: a copy of a native message's properties does not wa
   CHECK(received("CLUSTER\001DefaultCluster\002").properties().at("DELAY") == "3");
 }
 
+TEST_CASE("received_message: without a valid record, all fields are empty") {
+  for (const auto& m : {received_message{}, received_message{block_of("hello", 0), 6, nullptr},
+                        received_message{block_of("hello", 0), 5'000, nullptr}}) {
+    CHECK(m.body().empty());
+    CHECK(m.topic().empty());
+    CHECK(m.properties().empty());
+    CHECK(m.born_host().empty());
+    CHECK(m.store_size() == 0);
+  }
+}
+
+TEST_CASE("received_message: a negative number of retries, which selects no delay level, is 0") {
+  byte_block::bytes bytes;
+  encode_draft(bytes, {.topic = "orders", .reconsume_times = -9, .body = "x", .properties = {}});
+  CHECK(received_message{byte_block{std::move(bytes)}, 0, nullptr}.reconsume_times() == 0);
+}
+
 } // namespace received_message_test

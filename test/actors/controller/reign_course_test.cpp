@@ -3,6 +3,7 @@
 
 #include "actors/controller/reign_course.hpp"
 #include "support/course_stage.hpp"
+#include "support/failed_assertion.hpp"
 
 namespace reign_course_test {
 
@@ -372,6 +373,27 @@ TEST_CASE("reign_course: controllers without state do not repeat an earlier firs
   CHECK(first_epoch(year_2027 + 60'000) == first_epoch(year_2027) + 60);
   CHECK(first_epoch(year_2090) < INT32_MAX);
   CHECK(first_epoch(0) == 1);
+}
+
+TEST_CASE("reign_course: an election with an unsorted in-sync set fails an assertion") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  auto& agreed = const_cast<registered_reign&>(*stage.agreed.find(name)); // as a bug might
+  agreed.quorum = 2;
+  agreed.reign.in_sync = {1, 2, 0};
+  CHECK(test::fails_assertion("next.reign.in_sync",
+                              [&] { stage.course.succession(name, 1, stage.now); }));
+}
+
+TEST_CASE("reign_course: a replica that reports the largest epoch is not elected") {
+  course_stage stage;
+  for (int round = 0; round < 2; ++round) {
+    stage.now += 3s;
+    stage.hear(stage.member(1));
+    stage.hear(stage.member(2, 100, INT64_MAX));
+  }
+  CHECK(stage.settle() == 1);
+  CHECK(stage.agreed.find(name)->reign.epoch == 1);
 }
 
 } // namespace reign_course_test

@@ -92,4 +92,14 @@ TEST_CASE("reign_register: a pin is in the image, and lasts until another replic
   CHECK_FALSE(restored.find(name)->is_pinned);
 }
 
+TEST_CASE("reign_register: no command or image brings in a table that elections cannot use") {
+  reign_register agreed;
+  auto huge = first();
+  huge.next.reign.epoch = INT64_MAX;
+  CHECK_FALSE(apply(agreed, huge));
+  REQUIRE(apply(agreed, first()));
+  const_cast<registered_reign*>(agreed.find(name))->reign.master = 3; // not in sync
+  CHECK_FALSE(reign_register{}.restore(agreed.image()));
+}
+
 } // namespace reign_register_test

@@ -39,6 +39,7 @@ TEST_CASE("filter_parser: a wrong expression is refused with its column and what
   CHECK(problem("a and between 2 and 10")
         == "7: 'BETWEEN' is not allowed here; write a property, a number, a 'text', TRUE or FALSE");
   CHECK(problem("a between 10 and 0") == "11: the range is empty; write the smaller number first");
+  CHECK(problem("a between null and -1") == "11: only numbers can be compared with < and >");
   CHECK(problem("a = NULL") == "5: nothing equals NULL; write IS NULL or IS NOT NULL");
   CHECK(problem("a > 'x'") == "5: 'x' is not a number; only = and <> compare strings");
   CHECK(problem("a > TRUE") == "5: only numbers can be compared with < and >");

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <fstream>
 #include <future>
+#include <mutex>
 #include <set>
 
 #include "actors/client/consumer/consumer_actor.hpp"
@@ -392,6 +393,23 @@ TEST_CASE_FIXTURE(application, "pull_consumer: wakeup ends one poll") {
   CHECK(polled.wait_for(100ms) == std::future_status::timeout);
   consumer.wakeup();
   CHECK(polled.wait_for(20s) == std::future_status::ready);
+}
+
+TEST_CASE_FIXTURE(application, "actor_client: an unknown allocation strategy is refused") {
+  SUBCASE("native") {}
+  SUBCASE("remoting") { settings.client.protocol = client_protocol::rocketmq; }
+  settings.consumer.sharing.strategy = "FAIR";
+  start(1);
+  std::promise<void> refused;
+  std::once_flag once;
+  const auto on_log = [&](const log_line& line) {
+    if (line.event == std::string_view{"join-failed"})
+      std::call_once(once, [&] { refused.set_value(); });
+  };
+  mq = std::make_unique<actor_client>(system, settings, client_callbacks{.log = on_log});
+  consume(listener(), 1);
+  CHECK(refused.get_future().wait_for(20s) == std::future_status::ready);
+  mq->close();
 }
 
 } // namespace actor_client_test

@@ -5,7 +5,9 @@
 #include <set>
 #include <thread>
 
+#include "messages/codec/record.hpp"
 #include "runtime/admin/admin.hpp"
+#include "runtime/client/client_spawning.hpp"
 #include "runtime/client/consumer_fixture.hpp"
 #include "runtime/client/simple_consumer.hpp"
 
@@ -203,6 +205,17 @@ TEST_CASE("message groups: they stay in order, and hold up no others") {
     CHECK(bodies == std::set{std::to_string(2 * round), std::to_string(2 * round + 1)});
     CHECK(consumer.ack(all));
   }
+}
+
+TEST_CASE("messages_in: a response that announces more messages than it has gives those it has") {
+  byte_block::bytes bytes;
+  encode_draft(bytes, {.topic = "orders", .body = "one", .properties = {}});
+  received_batch batch;
+  batch.content.records = byte_block{std::move(bytes)};
+  batch.content.deliveries = {1, 1};
+  const auto messages = messages_in(batch);
+  REQUIRE(messages.size() == 1);
+  CHECK(messages.front().body() == "one");
 }
 
 } // namespace simple_consumer_test

@@ -53,6 +53,8 @@ TEST_CASE_FIXTURE(folder_tier, "open_tier: a folder stores, lists and removes ob
   REQUIRE(put());
   CHECK(get(1).value().view() == "yz");
   CHECK(code_of(get(2).error()) == errc::store_corrupt);
+  const auto get_nothing = [&](const auto& done) { tier->get("a/b", 0, 0, done); };
+  CHECK(code_of(awaited<byte_block>(get_nothing).error()) == errc::store_corrupt);
   CHECK(list().value().at(0).name == "a/b");
   CHECK(list("").value().at(0).name == "a/b");
   CHECK(list().value().at(0).bytes == 3);

@@ -2,6 +2,7 @@
 
 #include "actors/broker/consumer_group/delivery_table.hpp"
 #include "actors/rules/renewals.hpp"
+#include "support/failed_assertion.hpp"
 
 namespace cafmq::delivery_table_test {
 
@@ -58,6 +59,13 @@ TEST_CASE_FIXTURE(
   CHECK(deliver(0, own, 5) == 1);
   CHECK_FALSE(table.is_dead({0}, 2));
   CHECK(table.is_dead({0}, 1));
+}
+
+TEST_CASE_FIXTURE(stage,
+                  "delivery_table: a second delivery of a hidden message fails an assertion") {
+  REQUIRE(deliver(0, own) == 1);
+  delivery_table::response to{{.holder = other}, now};
+  CHECK(test::fails_assertion("!is_hidden(offset)", [&] { table.deliver(to, {0}, {}, 1); }));
 }
 
 } // namespace cafmq::delivery_table_test

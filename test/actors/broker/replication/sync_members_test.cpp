@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/replication/sync_members.hpp"
+#include "support/failed_assertion.hpp"
 
 namespace sync_members_test {
 
@@ -166,6 +167,12 @@ TEST_CASE("D31 sync_members: a new master does not wait for a slave that another
   const auto wish = propose(members, start, two_of_three);
   REQUIRE(wish);
   CHECK(wish->change.in_sync == ids{1, 3});
+}
+
+TEST_CASE("sync_members: a member without a store id fails an assertion before it is proposed") {
+  auto members = led({1});
+  members.see({{2, 3}, {"disk 2"}});
+  CHECK(test::fails_assertion("copy_ids.size()", [&] { members.next_change(start, {}); }));
 }
 
 } // namespace sync_members_test

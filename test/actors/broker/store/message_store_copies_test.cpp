@@ -341,4 +341,63 @@ TEST_CASE("D24: a slave sets aside the messages whose offsets its master has giv
   CHECK(s.slave.bodies("orders", 0).back() == "new");
 }
 
+TEST_CASE("a slave refuses a master that describes an impossible log") {
+  copying_stage slave;
+  begin_copy how;
+  how.is_anew = true;
+  how.epochs = {{1, {0}}};
+  SUBCASE("epochs out of order") { how.epochs = {{2, {0}}, {1, {100}}}; }
+  SUBCASE("a negative begin") { how.begin = {-1}; }
+  SUBCASE("a negative offset") { how.queue_starts = {{{{"orders"}, {0}}, {-5}, {}}}; }
+  const auto begun = slave.store->begin_copy(how);
+  REQUIRE_FALSE(begun);
+  CHECK(code_of(begun.error()) == errc::invalid_parameter);
+  slave.open_copy();
+}
+
+TEST_CASE("a slave refuses a record that no log can hold") {
+  stage master;
+  copying_stage slave;
+  slave.follow(master);
+  std::string body = "body";
+  queue_offset offset{0};
+  SUBCASE("a negative offset") { offset = {-3}; }
+  SUBCASE("larger than a segment") {
+    body.resize(static_cast<std::size_t>(slave.config.mapped_file_size_commit_log), 'x');
+    const std::vector<std::uint8_t> rest(body.size(), 1); // so that the next segment is due
+    auto damaged = test::piece({0}, rest);
+    damaged.is_damaged = true;
+    REQUIRE(slave.store->append_copy(damaged, slave.now));
+    slave.store->publish(slave.now);
+  }
+  const auto end = slave.store->end();
+  std::vector<std::uint8_t> bytes;
+  encode_draft(bytes, {.topic = "orders", .body = body, .properties = {}});
+  stamp_record(bytes, {{0}, offset, end, slave.now, 0, 0});
+  const auto taken = slave.store->append_copy(test::piece(end, bytes), slave.now);
+  REQUIRE_FALSE(taken);
+  CHECK(code_of(taken.error()) == errc::store_corrupt);
+  CHECK_FALSE(slave.store->has_burst());
+}
+
+TEST_CASE("a slave whose index fails within a piece leaves no burst open for the probe") {
+  stage master;
+  copying_stage slave;
+  slave.follow(master);
+  std::vector<std::uint8_t> bytes;
+  for (const auto& [queue, offset] : {std::pair{0, 0}, {1, 7}}) { // the second publishes the first
+    const auto at = bytes.size();
+    const auto draft = batch_of("orders", queue, {"body"}).drafts;
+    bytes.insert(bytes.end(), draft.span().begin(), draft.span().end());
+    stamp_record(std::span{bytes}.subspan(at),
+                 {{queue}, {offset}, {static_cast<std::int64_t>(at)}, slave.now, 0, 0});
+  }
+  slave.directory.now.refused_below = "index";
+  CHECK_FALSE(slave.store->append_copy(test::piece({0}, bytes), slave.now));
+  REQUIRE(slave.store->is_broken());
+  REQUIRE_FALSE(slave.store->has_burst());
+  slave.directory.now.refused_below.clear();
+  CHECK(slave.store->probe());
+}
+
 } // namespace message_store_copies_test

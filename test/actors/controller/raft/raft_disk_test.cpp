@@ -148,4 +148,28 @@ TEST_CASE("raft_disk: damage before the last change is told, and never taken for
   }
 }
 
+TEST_CASE("raft_disk: a journal that cuts before its first record is corrupt") {
+  const auto journal_after = [](const auto& change) {
+    faulty_directory directory;
+    raft_disk disk{directory};
+    REQUIRE(disk.open());
+    change(disk);
+    return directory.read_small("journal").value().value();
+  };
+  const auto compacted = journal_after([](raft_disk& disk) {
+    REQUIRE(disk.save_image({90, 8, 3, 1, "table"}, std::nullopt));
+  });
+  const auto cut = journal_after([](raft_disk& disk) { REQUIRE(disk.cut(1)); });
+  const auto second_block = [](const std::string& journal) {
+    constexpr std::size_t head_bytes = 16; // it ends with the size, which is below 256 here
+    return head_bytes + static_cast<std::uint8_t>(journal.at(head_bytes - 1));
+  };
+  faulty_directory directory;
+  REQUIRE(directory.write_small("journal", compacted.substr(0, second_block(compacted))
+                                             + cut.substr(second_block(cut))));
+  const auto opened = raft_disk{directory}.open();
+  REQUIRE_FALSE(opened);
+  CHECK(code_of(opened.error()) == errc::store_corrupt);
+}
+
 } // namespace raft_disk_test

@@ -2,6 +2,7 @@
 
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "runtime/storage/memory_directory.hpp"
+#include "support/failed_assertion.hpp"
 #include "support/faulty_directory.hpp"
 #include "support/store_stage.hpp"
 
@@ -108,6 +109,16 @@ TEST_CASE("L16: after a crash the store knows which offsets of a queue may have 
   s.open();
   CHECK(first_rewritten(s, "orders", 1) == 10);
   CHECK(first_rewritten(s, "orders", 2) == 30);
+}
+
+TEST_CASE("log_epochs: epochs out of order are never stored") {
+  memory_directory directory;
+  log_epochs epochs{directory};
+  CHECK(test::fails_assertion("are_ordered", [&] {
+    static_cast<void>(epochs.adopt({{2, {0}}, {1, {50}}}));
+  }));
+  REQUIRE(epochs.adopt({{INT64_MAX, {0}}}));
+  CHECK_FALSE(epochs.begin_next({0}, {50}));
 }
 
 } // namespace log_epochs_test

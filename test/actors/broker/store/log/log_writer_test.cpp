@@ -4,6 +4,7 @@
 #include "actors/broker/store/log/log_writer.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/storage/memory_directory.hpp"
+#include "support/failed_assertion.hpp"
 
 using namespace cafmq;
 
@@ -48,4 +49,36 @@ TEST_CASE("log_waiters: each waits for what it was promised, and hears in order"
   waiters.refuse(tell);
   CHECK(told.back() == 4);
   CHECK(waiters.empty());
+}
+
+TEST_CASE("log_writer: an append without room fails an assertion") {
+  memory_directory directory;
+  segmented_log log{directory, "log", 100};
+  log_writer writer{log};
+  REQUIRE(writer.make_room(60));
+  const std::vector<std::uint8_t> record(60, 7);
+  writer.append(record);
+  CHECK(test::fails_assertion("log_.capacity() - end_", [&] { writer.append(record); }));
+}
+
+TEST_CASE("log_writer: a segment without room for a blank is closed without one") {
+  memory_directory directory;
+  segmented_log log{directory, "log", 100};
+  log_writer writer{log};
+  REQUIRE(writer.make_room(0));
+  writer.append(std::vector<std::uint8_t>(97, 7)); // damaged bytes of another replica
+  REQUIRE(writer.make_room(60));
+  CHECK(writer.end().value == 100);
+  CHECK(log.read({96}).bytes[0] == 7);
+}
+
+TEST_CASE("log_writer: an end beyond the files, after a failed truncation, is an error") {
+  memory_directory directory;
+  segmented_log log{directory, "log", 100};
+  log_writer writer{log};
+  REQUIRE(writer.make_room(0));
+  writer.start_at({250});
+  CHECK_FALSE(writer.make_room(10));
+  CHECK_FALSE(log.write({250}, std::vector<std::uint8_t>(10, 7)));
+  CHECK(log.segment_count() == 1);
 }
