@@ -60,13 +60,9 @@ class Side:
         self.child.wait_for(condition, what, LIMIT_SECONDS, 0.2)
 
 
-class TierNode(SingleNode):
-    command = SingleNode.command_line  # for test/tier
-
-
 class Cafmq(Side):
     def __init__(self, stack: ExitStack, work: Path, program: str) -> None:
-        self.node = stack.enter_context(TierNode(program=program, parent=str(work)))
+        self.node = stack.enter_context(SingleNode(program=program, parent=str(work)))
         self.folder, self.child = self.node.folder, None
 
     def start(self, **settings: object) -> "Cafmq":

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from harness import sdks
 from harness.commands import run
-from harness.sdks import compiled_java as compiled_java  # for test/tier
 from lib.processes import FAILURES, BenchError
 
 APT_TIMEOUT_SECONDS = 900

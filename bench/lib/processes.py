@@ -7,9 +7,6 @@ import threading
 import time
 from typing import Any
 
-from harness.process import Child as Child  # for test/clients and test/tier
-from harness.waiting import wait_for
-
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 
 # A benchmark that cannot go on fails as the harness does. The text is for the person who started it.
@@ -36,11 +33,6 @@ def parsed(line: str) -> dict[str, Any]:
     except ValueError:
         return {}
     return value if isinstance(value, dict) else {}
-
-
-def wait_until(ready, *, timeout_seconds, what, poll_seconds=0.01):
-    """For test/clients."""
-    wait_for(ready, what, timeout_seconds, poll_seconds)
 
 
 def cpu_seconds(pid):

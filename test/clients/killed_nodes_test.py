@@ -11,7 +11,8 @@ import time
 import stories
 from client_programs import prepare_go, prepare_java
 from harness.commands import PROGRAM
-from lib.processes import BenchError, Child, wait_until
+from harness.process import Child
+from harness.waiting import poll, wait_for
 from our_cluster import TOPIC, OurCluster
 
 BROKERS = ("a", "b")
@@ -73,10 +74,7 @@ def disturb(cluster, seconds, chance, say):
 def judge(clients, memory):
     acknowledged = sum((client.acknowledged for client in clients), collections.Counter())
     failed = []
-    try:
-        wait_until(lambda: not any(client.missing(acknowledged) for client in clients),
-                   timeout_seconds=CATCH_UP_SECONDS, what="the last messages", poll_seconds=0.5)
-    except BenchError:
+    if not poll(lambda: not any(client.missing(acknowledged) for client in clients), CATCH_UP_SECONDS, 0.5):
         failed += [f"{client.missing(acknowledged):,} acknowledged messages never came to {client.name}"
                    for client in clients if client.missing(acknowledged)]
     for client in clients:
@@ -109,7 +107,7 @@ def test_order_while_nodes_are_killed(options):
             say(f"{kills} nodes were killed; now all stay")
             time.sleep(calm / 3)
             before = {name: cluster.memory_of(name) for name in BROKERS}
-            wait_until(lambda: all(client.has_sent for client in clients), timeout_seconds=calm + 120, what="the senders")
+            wait_for(lambda: all(client.has_sent for client in clients), "the senders", calm + 120)
             failed = judge(clients, {name: (before[name], cluster.memory_of(name)) for name in BROKERS})
         finally:
             for client in clients:

@@ -19,7 +19,7 @@ CHECKS = 10
 
 
 def ask(side: Cafmq, *words: str) -> Any:
-    return result_of(side.node.command(*words, "--json"))
+    return result_of(side.node.command_line(*words, "--json"))
 
 
 def send(side: Cafmq, first: int) -> None:

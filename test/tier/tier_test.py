@@ -17,9 +17,10 @@ from harness import namespaces, waiting
 from harness.cluster import Cluster
 from harness.commands import PROGRAM, bare_environment, expect
 from harness.ports import LOOPBACK, free_port
+from harness.process import Child
+from harness.sdks import compiled_java
 from harness.seaweed import Bucket, TierRelay
-from lib.packages import compiled_java
-from lib.processes import BenchError, Child, parsed
+from lib.processes import BenchError, parsed
 from peers.rocketmq_proxy import SDK, jars
 from tier_sides import load_command, metric_at, result_of
 
