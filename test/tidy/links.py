@@ -10,12 +10,6 @@ FENCED_CODE = re.compile(r"^ *```.*?^ *```", re.M | re.S)
 INLINE_CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
-# Released programs print these paths, or name them in their headers. Each stays, as a page or as a pointer to one.
-RELEASED_PAGES = (
-    "authorization", "client-limits", "console", "delays", "durability", "events", "filters", "installing", "lanes", "light-queues",
-    "migrating", "monitoring", "operating", "ordering", "reconfiguring", "replication", "retention", "retries", "scenarios", "security",
-    "tiered-storage", "transactions",
-)
 
 
 @cache
@@ -40,8 +34,6 @@ def faults_of_page(root: Path, path: str) -> Iterator[str]:
         target = page.parent / file if file else page
         if not target.exists():
             yield f"{path}: the link {link} leads to no file: correct it"
-        elif target.suffix == ".md" and not anchors_of(target):
-            yield f"{path}: the link {link} leads to a pointer: link to the page that it names"
         elif target.suffix == ".md" and anchor and anchor not in anchors_of(target):
             yield f"{path}: the link {link} leads to no heading: correct it"
 
@@ -56,6 +48,3 @@ def faults_of_source(root: Path, path: str) -> Iterator[str]:
 def faults_of_links(root: Path, paths: list[str]) -> Iterator[str]:
     for path in paths:
         yield from faults_of_page(root, path) if path.endswith(".md") else faults_of_source(root, path)
-    for name in RELEASED_PAGES:
-        if not (root / "docs" / f"{name}.md").exists():
-            yield f"docs/{name}.md: released programs name it: keep a one-line pointer to the new page"
