@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.20)
-project(cafmq VERSION 1.4.0 LANGUAGES CXX)
+project(cafmq VERSION 2.0.0 LANGUAGES CXX)
 
 # As a part of another project (add_subdirectory, FetchContent) only the library is built, and the other project decides
 # about warnings, tools and the build type.
@@ -114,10 +114,7 @@ function(cafmq_folder name)
   target_link_libraries(cafmq_${name} PRIVATE cafmq_warnings)
 endfunction()
 
-# Serialization is a virtual call per field, so it gains nothing from -O2.
-# CAF reads each element of a vector into a new one, which GCC 12 takes for a use of the new one.
-set_source_files_properties(messages/register_messages.cpp PROPERTIES COMPILE_OPTIONS
-                            "$<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>" COMPILE_FLAGS "${cold_flags}")
+set_source_files_properties(messages/wire/message_registry.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 cafmq_folder(messages)
 target_link_libraries(cafmq_messages PUBLIC CAF::core PRIVATE nlohmann_json::nlohmann_json Codecs::isal Codecs::lz4 Codecs::zstd
                       OpenSSL::Crypto simdjson::simdjson ZLIB::ZLIB)
@@ -149,7 +146,6 @@ cafmq_use_precompiled(cafmq_simulator)
 target_link_libraries(cafmq_simulator PUBLIC cafmq_runtime PRIVATE cafmq_warnings nlohmann_json::nlohmann_json Codecs::nghttp2
                       Codecs::protobuf-lite)
 target_include_directories(cafmq_simulator SYSTEM PRIVATE "${generated_dir}")
-add_library(cafmq_scenario ALIAS cafmq_simulator)
 
 # The console: pages, figures and probes over HTTP. Its files become parts of the program.
 if(CAFMQ_PROGRAM OR CAFMQ_TESTS)

@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/groups.hpp"
+#include "messages/ids.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq {
 

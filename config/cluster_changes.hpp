@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "messages/admin/setting_changes.hpp"
-#include "messages/operations.hpp"
 #include "messages/topic.hpp"
 
 namespace cafmq {

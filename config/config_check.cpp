@@ -15,6 +15,7 @@
 #include "config/tls_settings.hpp"
 #include "messages/address_pattern.hpp"
 #include "messages/errors.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 

@@ -7,6 +7,7 @@
 
 #include "config/config_fault.hpp"
 #include "config/settings.hpp"
+#include "messages/address_pattern.hpp"
 
 namespace cafmq {
 

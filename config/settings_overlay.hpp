@@ -10,7 +10,6 @@
 #include "config/field_table.hpp"
 #include "config/settings.hpp"
 #include "messages/admin/setting_changes.hpp"
-#include "messages/operations.hpp"
 
 namespace cafmq {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -35,6 +35,7 @@ struct access_entry {
 
   bool operator==(const access_entry&) const = default;
 };
+CAFMQ_WIRE(access_entry)
 
 struct access_user {
   std::string secret;
@@ -45,6 +46,7 @@ struct access_user {
 
   bool operator==(const access_user&) const = default;
 };
+CAFMQ_WIRE(access_user)
 
 struct access_list {
   std::string trusted_sources; ///< likewise, for everybody
@@ -53,5 +55,6 @@ struct access_list {
 
   bool operator==(const access_list&) const = default;
 };
+CAFMQ_WIRE(access_list)
 
 } // namespace cafmq

@@ -6,11 +6,8 @@
 #include <vector>
 
 #include "messages/byte_block.hpp"
-#include "messages/consuming.hpp"
-#include "messages/figures.hpp"
-#include "messages/groups.hpp"
-#include "messages/replication.hpp"
-#include "messages/topic.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
 // Values that the broker shares with admin messages. The messages are in messages/admin/.
 
@@ -27,11 +24,8 @@ struct message_counts {
   std::int64_t hour = 0;
   std::int64_t day = 0;
   std::int64_t total = 0;
-
-  /// Programs written for version 0.1 use it as a number.
-  operator std::int64_t() const { return total; }
 };
-CAFMQ_INSPECT(message_counts, minute, hour, day, total)
+CAFMQ_WIRE(message_counts)
 
 /// A key query adds no older message to a result of this size, so such a result may be incomplete.
 /// With a last message of 4 MiB it fits a remoting frame.
@@ -58,6 +52,7 @@ struct store_alert {
   std::int64_t messages = 0;
   std::string sentence; ///< empty: it needs no attention any more
 };
+CAFMQ_WIRE(store_alert)
 
 /// A broker's tiered storage. Requests are counted since the start.
 struct tier_status {
@@ -77,6 +72,7 @@ struct tier_status {
   std::string problem{}; ///< empty: none
   bool has_lost_object = false;
 };
+CAFMQ_WIRE(tier_status)
 
 /// What a broker has verified and repaired in its store since the start.
 struct integrity_status {
@@ -87,6 +83,7 @@ struct integrity_status {
   std::int64_t repaired_files = 0;   ///< at the start
   std::string notice{};              ///< about the repairs of the last day; empty: none
 };
+CAFMQ_WIRE(integrity_status)
 
 /// How a broker's store stands.
 struct store_status {
@@ -99,7 +96,7 @@ struct store_status {
     problems{}; ///< what needs an operator, one sentence each: damaged records
   std::int32_t disk_used_percent = 0; ///< 0: in memory
 
-  // These stay in the process; others get the sentences among the problems.
+  // The sentences of these are among the problems, too.
   std::vector<store_alert> alerts{};
   std::int64_t retained_bytes = 0; ///< of pending messages from expired segments
   log_position messages_end{};     ///< only metadata follows
@@ -108,7 +105,6 @@ struct store_status {
   tier_status tier{};
   integrity_status integrity{};
 };
-CAFMQ_INSPECT(store_status, accepts_messages, refusal, log_min, log_max, log_flushed, problems,
-              disk_used_percent)
+CAFMQ_WIRE(store_status)
 
 } // namespace cafmq

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/capabilities.hpp"
 #include "messages/handles/broker.hpp"
+#include "messages/ids.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -18,7 +18,6 @@ struct find_responsible_brokers {
 
 struct responsible_brokers {
   std::vector<broker_handle> brokers;
-  capability_set capabilities{}; ///< only for `find_registered_broker`
 };
 
 /// A proxy asks its name server for the live broker that is registered at this address. It then
@@ -26,9 +25,6 @@ struct responsible_brokers {
 struct find_registered_broker {
   std::string address;
 };
-
-using broker_lookup_handle = typed_handle<responsible_brokers(find_responsible_brokers),
-                                          responsible_brokers(find_registered_broker)>;
 
 } // namespace cafmq
 

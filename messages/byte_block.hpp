@@ -4,17 +4,13 @@
 #include <memory>
 #include <span>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <vector>
-
-#include "messages/inspect.hpp"
 
 namespace cafmq {
 
 /// An immutable, shared run of bytes: records travel in it. Copies cost one atomic increment; the
-/// bytes are copied only where a block leaves the process. `std::uint8_t`, because CAF 0.17 writes
-/// that vector with one memcpy.
+/// bytes are copied only where a block leaves the process.
 class byte_block {
 public:
   using bytes = std::vector<std::uint8_t>;
@@ -29,26 +25,24 @@ public:
   std::span<const std::uint8_t> span() const { return {data(), size()}; }
   std::string_view view() const { return {reinterpret_cast<const char*>(data()), size()}; }
 
-  template <class Inspector>
-  friend std::enable_if_t<Inspector::reads_state, typename Inspector::result_type>
-  inspect(Inspector& f, const byte_block& x) {
-    static const bytes none;
-    return f(detail::label<Inspector>("byte_block"), x.content_ ? *x.content_ : none);
-  }
-
-  template <class Inspector>
-  friend std::enable_if_t<Inspector::writes_state, typename Inspector::result_type>
-  inspect(Inspector& f, byte_block& x) {
-    bytes loaded;
-    auto freeze = [&]() -> typename Inspector::result_type {
-      x.content_ = std::make_shared<const bytes>(std::move(loaded));
-      return {};
-    };
-    return f(detail::label<Inspector>("byte_block"), loaded, detail::after_load(freeze));
-  }
-
 private:
   std::shared_ptr<const bytes> content_;
+};
+
+/// Bytes that count against a memory budget of this process until the last copy is gone. Other
+/// reads may wait for that, so keep only the `Bytes`. Assigning other bytes keeps the charge.
+template <class Bytes>
+struct budgeted : Bytes {
+  budgeted() = default;
+  budgeted(Bytes content, std::shared_ptr<void> taken = {}) // NOLINT(google-explicit-constructor)
+      : Bytes(std::move(content)), charge(std::move(taken)) {}
+
+  budgeted& operator=(Bytes content) {
+    Bytes::operator=(std::move(content));
+    return *this;
+  }
+
+  std::shared_ptr<void> charge{};
 };
 
 } // namespace cafmq

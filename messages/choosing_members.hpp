@@ -4,8 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "messages/groups.hpp"
+#include "messages/group_settings.hpp"
+#include "messages/log_extent.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/queue_position.hpp"
 
 namespace cafmq {
 

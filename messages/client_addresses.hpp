@@ -4,30 +4,24 @@
 #include <string>
 
 #include "messages/admin/cluster_info.hpp"
-#include "messages/name_server.hpp"
+#include "messages/wire.hpp"
 
 // Native routes name a replica by its node address. Behind NAT or a port mapping, clients dial
 // another one.
 
 namespace cafmq {
 
-/// A broker sends it before each registration, once its two addresses have differed.
-struct advertise_address {
-  std::string client_address;
-};
-CAFMQ_INSPECT(advertise_address, client_address)
-
 /// Response: `client_addresses`.
 struct get_client_addresses {
   bool with_cluster = false;
 };
-CAFMQ_INSPECT(get_client_addresses, with_cluster)
+CAFMQ_WIRE(get_client_addresses)
 
 struct mapped_replica {
   std::string client_address;
   std::string process; ///< CAF's node id, by which a client knows that it has reached this replica
 };
-CAFMQ_INSPECT(mapped_replica, client_address, process)
+CAFMQ_WIRE(mapped_replica)
 
 struct client_addresses {
   /// By node address. Only registered replicas whose two addresses differ.
@@ -46,6 +40,6 @@ struct client_addresses {
     return brokers;
   }
 };
-CAFMQ_INSPECT(client_addresses, replicas, cluster)
+CAFMQ_WIRE(client_addresses)
 
 } // namespace cafmq

@@ -7,7 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "messages/client.hpp"
+#include "messages/byte_block.hpp"
+#include "messages/errors.hpp"
+#include "messages/handles/typed_handle.hpp"
+#include "messages/message.hpp"
+#include "messages/message_carrier.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -50,8 +55,6 @@ struct consume_batch {
 
   std::span<const std::uint8_t> bytes() const { return records.span().subspan(begin, end - begin); }
 };
-CAFMQ_INSPECT(consume_batch, delivery, queue, count, reconsume_times, in_order, tags, records,
-              begin, end)
 
 /// What became of a batch. Concurrent: all messages were tried, `failed` come again later. In
 /// order: the first failure, and the batch comes again from there.
@@ -62,7 +65,7 @@ struct consume_result {
   std::chrono::nanoseconds elapsed{0}; ///< time in the listener; 0: not measured
   std::int32_t delay_level = 0;        ///< of `failed`: as in `return_messages`
 };
-CAFMQ_INSPECT(consume_result, delivery, failed, untried, elapsed, delay_level)
+CAFMQ_WIRE(consume_result)
 
 /// Whoever listens: an actor of the application, or the bridge to a thread pool.
 using listener_handle = typed_handle<consume_result(consume_batch)>;
@@ -71,22 +74,22 @@ using listener_handle = typed_handle<consume_result(consume_batch)>;
 struct suspend_consuming {
   bool suspended = true;
 };
-CAFMQ_INSPECT(suspend_consuming, suspended)
+CAFMQ_WIRE(suspend_consuming)
 
 /// Stop pulling, wait for running listeners up to awaitTerminationMs, commit, give the queues back,
 /// leave the group. Answer: `consumer_closed`; the consumer has ended by then.
 struct close_consumer {};
-CAFMQ_INSPECT_EMPTY(close_consumer)
+CAFMQ_WIRE(close_consumer)
 
 struct consumer_closed {
   std::int32_t running_listeners = 0; ///< still at work when the wait was over
 };
-CAFMQ_INSPECT(consumer_closed, running_listeners)
+CAFMQ_WIRE(consumer_closed)
 
 /// Commit what has been consumed, now. Answer: `offsets_committed` when every broker has them.
 /// Errors: request_timeout, and those of the brokers.
 struct commit_consumed {};
-CAFMQ_INSPECT_EMPTY(commit_consumed)
+CAFMQ_WIRE(commit_consumed)
 
 /// Commit this offset of a queue, whatever has been consumed. Answer: `offsets_committed`. Errors:
 /// invalid_parameter for a queue that the consumer does not have, and those of the broker.
@@ -94,17 +97,17 @@ struct commit_position {
   message_queue queue;
   queue_offset offset; ///< of the next message to consume
 };
-CAFMQ_INSPECT(commit_position, queue, offset)
+CAFMQ_WIRE(commit_position)
 
 /// Consume exactly these queues, without sharing them with the group (allocation NONE). Answer:
 /// `queues_assigned`. Error: invalid_parameter when the consumer shares queues with its group.
 struct assign_queues {
   std::vector<message_queue> queues;
 };
-CAFMQ_INSPECT(assign_queues, queues)
+CAFMQ_WIRE(assign_queues)
 
 struct queues_assigned {};
-CAFMQ_INSPECT_EMPTY(queues_assigned)
+CAFMQ_WIRE(queues_assigned)
 
 enum class seek_target : std::uint8_t { offset = 0, begin = 1, end = 2 };
 
@@ -115,38 +118,38 @@ struct seek_queue {
   seek_target target = seek_target::offset;
   queue_offset offset;
 };
-CAFMQ_INSPECT(seek_queue, queue, target, offset)
+CAFMQ_WIRE(seek_queue)
 
 struct queue_sought {};
-CAFMQ_INSPECT_EMPTY(queue_sought)
+CAFMQ_WIRE(queue_sought)
 
 /// Asked by the program. Answer: `topic_queues`. Error: topic_not_exist.
 struct get_topic_queues {
   topic_name topic;
 };
-CAFMQ_INSPECT(get_topic_queues, topic)
+CAFMQ_WIRE(get_topic_queues)
 
 struct topic_queues {
   std::vector<message_queue> queues; ///< readable ones, sorted
 };
-CAFMQ_INSPECT(topic_queues, queues)
+CAFMQ_WIRE(topic_queues)
 
 /// Where the group stands in a queue. Answer: `found_offset`, no_offset when nothing is committed.
 struct get_committed {
   message_queue queue;
 };
-CAFMQ_INSPECT(get_committed, queue)
+CAFMQ_WIRE(get_committed)
 
 /// The first message of a queue stored at or after a time. Answer: `found_offset`.
 struct get_offset_for_time {
   message_queue queue;
   wall_time_ms timestamp = 0;
 };
-CAFMQ_INSPECT(get_offset_for_time, queue, timestamp)
+CAFMQ_WIRE(get_offset_for_time)
 
 /// Asked by programs and tests. Answer: `consumer_status`.
 struct get_consumer_status {};
-CAFMQ_INSPECT_EMPTY(get_consumer_status)
+CAFMQ_WIRE(get_consumer_status)
 
 struct consumed_queue {
   message_queue queue;
@@ -156,26 +159,25 @@ struct consumed_queue {
   std::int64_t messages = 0; ///< fetched and not finished
   std::int64_t bytes = 0;
 };
-CAFMQ_INSPECT(consumed_queue, queue, running, next, committable, messages, bytes)
+CAFMQ_WIRE(consumed_queue)
 
 struct consumer_status {
   std::vector<consumed_queue> queues; ///< sorted
   std::string problem; ///< why nothing can be consumed, a sentence; empty: nothing known
 };
-CAFMQ_INSPECT(consumer_status, queues, problem)
+CAFMQ_WIRE(consumer_status)
 
 /// The consumer's reminder to itself.
 struct consumer_tick {};
-CAFMQ_INSPECT_EMPTY(consumer_tick)
 
 /// A consumer of the process, as its client actor, its brokers, its listener and its program
 /// address it.
 using consumer_handle =
-  typed_handle<void(topic_view), void(queue_assignment), void(member_replaced), void(commit_wanted),
-               void(suspend_consuming), consumer_closed(close_consumer),
-               offsets_committed(commit_consumed), offsets_committed(commit_position),
+  typed_handle<void(struct topic_view), void(struct queue_assignment), void(struct member_replaced),
+               void(struct commit_wanted), void(suspend_consuming), consumer_closed(close_consumer),
+               struct offsets_committed(commit_consumed), offsets_committed(commit_position),
                queues_assigned(assign_queues), queue_sought(seek_queue),
-               topic_queues(get_topic_queues), found_offset(get_committed),
+               topic_queues(get_topic_queues), struct found_offset(get_committed),
                found_offset(get_offset_for_time), consumer_status(get_consumer_status)>;
 
 struct consumed_position {
@@ -185,7 +187,7 @@ struct consumed_position {
 
   bool operator==(const consumed_position&) const = default;
 };
-CAFMQ_INSPECT(consumed_position, queue, offset, history)
+CAFMQ_WIRE(consumed_position)
 
 /// A broadcasting consumer to the keeper of its offsets. Answer: `local_offsets`; an unreadable
 /// file is io_error.
@@ -193,12 +195,10 @@ struct load_local_offsets {
   group_name group;
   client_id client;
 };
-CAFMQ_INSPECT(load_local_offsets, group, client)
 
 struct local_offsets {
   std::vector<consumed_position> positions;
 };
-CAFMQ_INSPECT(local_offsets, positions)
 
 /// Likewise, every persistConsumerOffsetInterval and at the end; the list is complete. Answer:
 /// `local_offsets_saved`. Error: io_error.
@@ -207,13 +207,18 @@ struct save_local_offsets {
   client_id client;
   std::vector<consumed_position> positions;
 };
-CAFMQ_INSPECT(save_local_offsets, group, client, positions)
 
 struct local_offsets_saved {};
-CAFMQ_INSPECT_EMPTY(local_offsets_saved)
 
 /// The keeper of broadcasting offsets: detached, because it owns files.
 using local_offset_handle =
   typed_handle<local_offsets(load_local_offsets), local_offsets_saved(save_local_offsets)>;
 
 } // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::consume_batch)
+CAFMQ_LOCAL_MESSAGE(cafmq::consumer_tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::load_local_offsets)
+CAFMQ_LOCAL_MESSAGE(cafmq::local_offsets)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_local_offsets)
+CAFMQ_LOCAL_MESSAGE(cafmq::local_offsets_saved)

@@ -5,9 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "messages/client.hpp"
 #include "messages/client_consuming.hpp"
+#include "messages/groups.hpp"
 #include "messages/popping.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -20,7 +21,7 @@ struct receive_messages {
   std::chrono::milliseconds invisible{60'000};
   std::chrono::milliseconds wait{5'000};
 };
-CAFMQ_INSPECT(receive_messages, count_max, invisible, wait)
+CAFMQ_WIRE(receive_messages)
 
 struct received_batch {
   broker_name broker;
@@ -28,7 +29,7 @@ struct received_batch {
   std::vector<std::string> tags; ///< sorted; messages with others are not meant, and settled
                                  ///< already; empty: all are meant
 };
-CAFMQ_INSPECT(received_batch, broker, content, tags)
+CAFMQ_WIRE(received_batch)
 
 /// What became of messages of one broker. Answer: `popped_settled`. Errors: broker_not_exist, when
 /// it cannot be reached, request_timeout, and its own.
@@ -36,7 +37,7 @@ struct settle_received {
   broker_name broker;
   settle_popped what; ///< the consumer fills in the group
 };
-CAFMQ_INSPECT(settle_received, broker, what)
+CAFMQ_WIRE(settle_received)
 
 /// Of one program, as its client actor, its brokers and the program address it.
 using simple_consumer_handle =

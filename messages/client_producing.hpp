@@ -5,9 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "messages/client.hpp"
+#include "messages/handles/typed_handle.hpp"
 #include "messages/message.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/received_message.hpp"
+#include "messages/transactions.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -25,7 +28,7 @@ struct send_message {
   /// Nobody gets it before `end_transaction` says so. The answer's offset is where it waits.
   bool half = false;
 };
-CAFMQ_INSPECT(send_message, content, key, queue, half)
+CAFMQ_WIRE(send_message)
 
 struct sent_message {
   send_status status = send_status::send_ok;
@@ -33,9 +36,9 @@ struct sent_message {
   std::string offset_msg_id; ///< broker address and log position
   message_queue queue;
   queue_offset offset;
-  log_position origin{}; ///< for `end_transaction`; not serialized
+  log_position origin{}; ///< for `end_transaction`
 };
-CAFMQ_INSPECT(sent_message, status, msg_id, offset_msg_id, queue, offset)
+CAFMQ_WIRE(sent_message)
 
 /// How the program's part of a transaction has ended. Answer: `transaction_ended`. Error:
 /// request_timeout, when the broker has not confirmed it: then it asks.
@@ -43,12 +46,12 @@ struct end_transaction {
   sent_message half;
   transaction_state state = transaction_state::unknown;
 };
-CAFMQ_INSPECT(end_transaction, half, state)
+CAFMQ_WIRE(end_transaction)
 
 struct transaction_ended {
   transaction_end end = transaction_end::open;
 };
-CAFMQ_INSPECT(transaction_ended, end)
+CAFMQ_WIRE(transaction_ended)
 
 /// The producer to its program: how has this transaction ended? It may be one of another producer
 /// of the group. Answer: `transaction_checked`.
@@ -60,12 +63,12 @@ struct check_transaction {
     return {record, 0, std::make_shared<const std::string>(broker.value)};
   }
 };
-CAFMQ_INSPECT(check_transaction, record, broker)
+CAFMQ_WIRE(check_transaction)
 
 struct transaction_checked {
   transaction_state state = transaction_state::unknown;
 };
-CAFMQ_INSPECT(transaction_checked, state)
+CAFMQ_WIRE(transaction_checked)
 
 using transaction_checker_handle = typed_handle<transaction_checked(check_transaction)>;
 
@@ -73,7 +76,6 @@ using transaction_checker_handle = typed_handle<transaction_checked(check_transa
 struct answer_checks {
   transaction_checker_handle checker;
 };
-CAFMQ_INSPECT(answer_checks, checker)
 
 /// Sends messages of one topic as one batch: all into one queue, with consecutive offsets, or none.
 /// Answer: `sent_messages`.
@@ -82,12 +84,12 @@ struct send_messages {
   std::string key;
   message_queue queue;
 };
-CAFMQ_INSPECT(send_messages, contents, key, queue)
+CAFMQ_WIRE(send_messages)
 
 struct sent_messages {
   std::vector<sent_message> results; ///< in the order of the batch
 };
-CAFMQ_INSPECT(sent_messages, results)
+CAFMQ_WIRE(sent_messages)
 
 /// Sends a message, and waits until a consumer has answered it. Answer: `received_reply`. Errors:
 /// as for `send_message`; request_timeout, when nobody has answered.
@@ -96,7 +98,7 @@ struct send_request {
   std::chrono::milliseconds timeout{3'000};
   std::string key; ///< as in `send_message`
 };
-CAFMQ_INSPECT(send_request, content, timeout, key)
+CAFMQ_WIRE(send_request)
 
 struct received_reply {
   byte_block record;
@@ -106,51 +108,53 @@ struct received_reply {
     return {record, 0, std::make_shared<const std::string>(broker.value)};
   }
 };
-CAFMQ_INSPECT(received_reply, record, broker)
+CAFMQ_WIRE(received_reply)
 
 /// Sends without an answer: once, unacknowledged, nothing is reported.
 struct send_message_oneway {
   message content;
 };
-CAFMQ_INSPECT(send_message_oneway, content)
+CAFMQ_WIRE(send_message_oneway)
 
 /// The program to its producer: look into the outbox.
 struct drain_outbox {};
-CAFMQ_INSPECT_EMPTY(drain_outbox)
 
 /// Refuse new sends, finish those under way, leave the group, end. Answer: `producer_closed`.
 struct close_producer {};
-CAFMQ_INSPECT_EMPTY(close_producer)
+CAFMQ_WIRE(close_producer)
 
 struct producer_closed {
   std::int32_t unfinished = 0; ///< sends that were given up
 };
-CAFMQ_INSPECT(producer_closed, unfinished)
+CAFMQ_WIRE(producer_closed)
 
 /// The queues that sends to a topic may go to. Answer: `writable_queues`. Errors: topic_not_exist,
 /// no_name_server.
 struct get_writable_queues {
   topic_name topic;
 };
-CAFMQ_INSPECT(get_writable_queues, topic)
+CAFMQ_WIRE(get_writable_queues)
 
 struct writable_queues {
   std::vector<message_queue> queues; ///< sorted
 };
-CAFMQ_INSPECT(writable_queues, queues)
+CAFMQ_WIRE(writable_queues)
 
 /// The producer's reminders to itself.
 struct producer_tick {};
-CAFMQ_INSPECT_EMPTY(producer_tick)
 
 struct producer_heartbeat {};
-CAFMQ_INSPECT_EMPTY(producer_heartbeat)
 
 using producer_handle =
-  typed_handle<void(member_replaced), sent_message(send_message), sent_messages(send_messages),
-               void(send_message_oneway), transaction_ended(end_transaction), void(answer_checks),
-               void(check_transactions), received_reply(send_request), void(take_reply),
-               void(drain_outbox), writable_queues(get_writable_queues),
-               producer_closed(close_producer)>;
+  typed_handle<void(struct member_replaced), sent_message(send_message),
+               sent_messages(send_messages), void(send_message_oneway),
+               transaction_ended(end_transaction), void(answer_checks), void(check_transactions),
+               received_reply(send_request), void(struct take_reply), void(drain_outbox),
+               writable_queues(get_writable_queues), producer_closed(close_producer)>;
 
 } // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::answer_checks)
+CAFMQ_LOCAL_MESSAGE(cafmq::drain_outbox)
+CAFMQ_LOCAL_MESSAGE(cafmq::producer_tick)
+CAFMQ_LOCAL_MESSAGE(cafmq::producer_heartbeat)

@@ -3,13 +3,13 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
-#include "messages/replication.hpp"
+#include "messages/log_extent.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -29,10 +29,9 @@ struct reign {
 
   bool operator==(const reign&) const = default;
 };
-CAFMQ_INSPECT(reign, broker, epoch, master, address, in_sync, revision)
+CAFMQ_WIRE(reign)
 
-/// A broker says that it lives, and how far its log is; to all controllers, several times in each
-/// lease. Answer: `member_told`, by the leading one alone. Error: is_slave, by the others.
+/// What a broker says of itself and its log in each `report_replica`.
 struct report_member {
   cluster_name cluster;
   broker_name broker;
@@ -48,8 +47,7 @@ struct report_member {
   /// long on its way is no news of the log. 0: it may be as old as the process.
   std::int64_t log_seen{0};
 };
-CAFMQ_INSPECT(report_member, cluster, broker, member, address, copy_id, epoch, last_epoch, log_end,
-              waits_for_copies, life, log_seen)
+CAFMQ_WIRE(report_member)
 
 /// The reign that the controllers have agreed on. To its master it is a lease, too: it may go on
 /// acknowledging for `lease` from when it sent the report. A master that has restarted hears of
@@ -60,7 +58,7 @@ struct member_told {
   std::vector<std::int64_t> gone{}; ///< in sync by the reign, but they do not live
   std::int64_t moment = 0;          ///< when this was said, by the controller's own count
 };
-CAFMQ_INSPECT(member_told, reign, lease, gone, moment)
+CAFMQ_WIRE(member_told)
 
 /// A master: other members are in sync now. Answer: `reign`, when the controllers have agreed.
 /// Errors: is_slave; invalid_parameter, when the reign or the revision is over.
@@ -71,15 +69,16 @@ struct change_in_sync {
   std::vector<std::int64_t> in_sync;
   /// Of these, in the same order: one with a new disk has another, and after a power cut.
   std::vector<std::string> copy_ids{};
+  std::int32_t quorum = 0; ///< of the new set, as in `replica_set`
 };
-CAFMQ_INSPECT(change_in_sync, broker, epoch, revision, in_sync, copy_ids)
+CAFMQ_WIRE(change_in_sync)
 
 /// The leading controller to a master: hand over to this member.
 struct hand_over {
   std::int64_t epoch = 0;
   std::int64_t successor = 0;
 };
-CAFMQ_INSPECT(hand_over, epoch, successor)
+CAFMQ_WIRE(hand_over)
 
 /// A master has stopped to acknowledge, and its successor has everything. Answer: `reign`. Errors:
 /// as `change_in_sync`.
@@ -88,30 +87,17 @@ struct resign {
   std::int64_t epoch = 0;
   std::int64_t successor = 0;
 };
-CAFMQ_INSPECT(resign, broker, epoch, successor)
+CAFMQ_WIRE(resign)
 
-/// The leading controller to all members of a broker name.
-struct reign_changed {
-  cafmq::reign reign;
-  std::vector<std::int64_t> gone{}; ///< as in `member_told`
-};
-CAFMQ_INSPECT(reign_changed, reign, gone)
-
-/// Between controllers; the payload is theirs.
+/// Between controllers. It has at most one of the last three; with none it only says in which
+/// generation the sender is.
 struct controller_packet {
   std::int64_t from = 0;
-  byte_block payload;
+  std::uint64_t generation = 0;
+  std::string raft_message{};
+  std::optional<std::uint64_t> tally{}; ///< how many replicas report to the sender
+  std::string announcement{};           ///< the generation, as `write_generation` writes it
 };
-CAFMQ_INSPECT(controller_packet, from, payload)
-
-/// To the connector: who answers at this address, host:port? Answer: `controller_link`.
-struct connect_controller {
-  std::string address;
-};
-CAFMQ_INSPECT(connect_controller, address)
-
-/// The controller's reminder to itself.
-struct controller_tick {};
-CAFMQ_INSPECT_EMPTY(controller_tick)
+CAFMQ_WIRE(controller_packet)
 
 } // namespace cafmq

@@ -6,7 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "messages/group_progress.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/replication.hpp"
+#include "messages/replication_status.hpp"
 
 namespace cafmq {
 
@@ -39,7 +42,6 @@ struct lead_log {
   std::int64_t epoch = 0; ///< its number; 0: a new one
   copy_rule rule = copy_rule::none;
 };
-CAFMQ_INSPECT(lead_log, epoch, rule)
 
 /// This log is a copy from now on, and takes no sends. What it holds behind `keep_until` is cut
 /// off, since the master's log has other messages there. Answer: `log_extent`. Errors:
@@ -59,44 +61,36 @@ struct begin_copy {
   /// The master has what is removed, or has let it expire, so it is not set aside.
   bool is_redundant = false;
 };
-CAFMQ_INSPECT(begin_copy, keep_until, common_bytes, common_crc, epochs, is_anew, begin,
-              queue_starts, deletions)
 
 /// The next piece of the copy. Answer: `copy_appended`. Errors: store_corrupt, when it does not fit
 /// here; service_not_available, when the disk takes nothing.
 struct append_copy {
   log_piece piece;
 };
-CAFMQ_INSPECT(append_copy, piece)
 
 struct copy_appended {
   log_position end;
 };
-CAFMQ_INSPECT(copy_appended, end)
 
 /// How far the copies are. Waiting sends that they have are answered.
 struct copies_advanced {
   log_position copied;     ///< everything before counts as copied, by the rule that is in force
   bool has_copies = false; ///< false: there is none to wait for
-  /// The master and the slaves that sends wait for. It stays in the process.
+  /// The master and the slaves that sends wait for.
   std::int32_t replicas = 1;
 };
-CAFMQ_INSPECT(copies_advanced, copied, has_copies)
 
 /// Sent once by the log source: it wants `log_grown` from now on.
 struct watch_log {};
-CAFMQ_INSPECT_EMPTY(watch_log)
 
 /// There are new records before `end`, and they can be copied.
 struct log_grown {
   log_position end;
   std::vector<topic_deletion> deletions{}; ///< that were made just now
 };
-CAFMQ_INSPECT(log_grown, end, deletions)
 
 /// Asked by the others. Answer: `log_extent`.
 struct get_log_extent {};
-CAFMQ_INSPECT_EMPTY(get_log_extent)
 
 /// These records, or the head of the blank that ends a file, belong where the disk has damaged
 /// some. Answer: `log_healed`. Errors:
@@ -105,16 +99,13 @@ struct heal_log {
   log_position begin;
   byte_block records;
 };
-CAFMQ_INSPECT(heal_log, begin, records)
 
 struct log_healed {
   log_position end; ///< the log is whole again from `begin` up to here
 };
-CAFMQ_INSPECT(log_healed, end)
 
 /// The commit log's reminder to itself: some send has waited too long for the copies.
 struct expire_copies {};
-CAFMQ_INSPECT_EMPTY(expire_copies)
 
 // -- to the log source ----------------------------------------------------------------------------
 
@@ -127,14 +118,12 @@ struct require_copies {
   std::vector<replica_set> sets{}; ///< all_copies: a record needs the write quorum of each
   log_position epoch_start{};
 };
-CAFMQ_INSPECT(require_copies, reign, rule, members, may_serve)
 
 /// The source to the duty keeper: these slaves have caught up, or are too far behind now.
 struct copies_changed {
   std::vector<std::int64_t> in_sync;   ///< sorted
   std::vector<std::string> copy_ids{}; ///< of these, in the same order
 };
-CAFMQ_INSPECT(copies_changed, in_sync, copy_ids)
 
 /// Asked before a hand-over: answered when the member has the whole log, or the whole metadata.
 /// Answer: `copy_complete`. Error: broker_not_exist, when the member does not copy.
@@ -144,19 +133,15 @@ struct await_copy {
   /// can copy.
   bool is_rehearsal = false;
 };
-CAFMQ_INSPECT(await_copy, member, is_rehearsal)
 
 struct copy_complete {};
-CAFMQ_INSPECT_EMPTY(copy_complete)
 
 /// Answer: `copies_status`.
 struct get_copies {};
-CAFMQ_INSPECT_EMPTY(get_copies)
 
 struct copies_status {
   std::vector<copy_status> copies; ///< sorted by id
 };
-CAFMQ_INSPECT(copies_status, copies)
 
 // -- to the log follower --------------------------------------------------------------------------
 
@@ -173,10 +158,8 @@ struct follow_member {
   follow_mode mode = follow_mode::follow;
   bool may_discard = false; ///< the operator has decided against this replica's messages
 };
-CAFMQ_INSPECT(follow_member, address, reign, mode)
 
 struct stop_following {};
-CAFMQ_INSPECT_EMPTY(stop_following)
 
 enum class follow_state : std::uint8_t {
   following, ///< pieces come in
@@ -199,11 +182,9 @@ struct follow_news {
   bool is_overtaken = false; ///< of a learner: retention has left a gap, and it copies afresh
   log_conflict conflict = log_conflict::none;
 };
-CAFMQ_INSPECT(follow_news, state, address, was_closed, problem, behind_bytes)
 
 /// Answer: `follow_news`, as it stands.
 struct get_follow_state {};
-CAFMQ_INSPECT_EMPTY(get_follow_state)
 
 // -- to the front door ----------------------------------------------------------------------------
 
@@ -215,22 +196,18 @@ struct change_duty {
   std::string master;     ///< the address of the master that a slave follows
   /// For a master or an acting slave: an earlier master may have confirmed records that it lacks.
   bool may_lack_confirmed = false;
-  bool is_forced = false; ///< as in `register_replica`
+  bool is_forced = false; ///< as in `register_broker`
 };
-CAFMQ_INSPECT(change_duty, duty, reign, master)
 
 struct duty_changed {};
-CAFMQ_INSPECT_EMPTY(duty_changed)
 
 /// The follower has new metadata of the master: topics and groups are as it says, here and on the
 /// disk. Answer: `metadata_taken`. Error: io_error.
 struct take_metadata {
   metadata_copy copy;
 };
-CAFMQ_INSPECT(take_metadata, copy)
 
 struct metadata_taken {};
-CAFMQ_INSPECT_EMPTY(metadata_taken)
 
 // -- to the duty keeper ---------------------------------------------------------------------------
 
@@ -239,15 +216,12 @@ CAFMQ_INSPECT_EMPTY(metadata_taken)
 struct master_told {
   std::string address;
 };
-CAFMQ_INSPECT(master_told, address)
 
 /// Answer: `replication_status`.
 struct get_replication_status {};
-CAFMQ_INSPECT_EMPTY(get_replication_status)
 
 /// The keeper's reminder to itself.
 struct keep_duty {};
-CAFMQ_INSPECT_EMPTY(keep_duty)
 
 // -- to the metadata store ------------------------------------------------------------------------
 
@@ -255,25 +229,25 @@ CAFMQ_INSPECT_EMPTY(keep_duty)
 /// group.
 struct save_owners {
   group_name group;
-  std::vector<queue_owner> owners; ///< the whole list, sorted by queue
+  std::vector<queue_owner> owners;   ///< the whole list, sorted by queue
+  std::vector<queue_reset> resets{}; ///< likewise
+
+  bool empty() const { return owners.empty() && resets.empty(); }
+  bool operator==(const save_owners&) const = default;
 };
-CAFMQ_INSPECT(save_owners, group, owners)
 
 /// Likewise: this is open in the queues whose messages are popped. Written with the offsets.
 struct save_popped {
   group_name group;
   std::vector<pop_progress> popped; ///< the whole list, sorted by queue
 };
-CAFMQ_INSPECT(save_popped, group, popped)
 
 /// Answer: `all_progress`.
 struct get_all_progress {};
-CAFMQ_INSPECT_EMPTY(get_all_progress)
 
 struct all_progress {
   std::vector<group_progress> groups; ///< sorted by name
 };
-CAFMQ_INSPECT(all_progress, groups)
 
 /// What another member's groups have done meanwhile. Also said to a group that lives. Answer of the
 /// store: `metadata_saved`.
@@ -283,17 +257,50 @@ struct merge_progress {
   /// count in any case, because the other replica may have begun with stale ones.
   bool is_newer = false;
 };
-CAFMQ_INSPECT(merge_progress, groups, is_newer)
 
 /// Addresses of other members of this broker's name by their ids, to ask them at the next start.
 /// Those that are known already stay. Answer: `metadata_saved`, on disk.
 struct save_members {
   std::map<std::int64_t, std::string> members;
 };
-CAFMQ_INSPECT(save_members, members)
 
 /// What the log may have lost with its disk or in a power cut is back, or nobody has it.
 struct log_completed {};
-CAFMQ_INSPECT_EMPTY(log_completed)
 
 } // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::lead_log)
+CAFMQ_LOCAL_MESSAGE(cafmq::begin_copy)
+CAFMQ_LOCAL_MESSAGE(cafmq::append_copy)
+CAFMQ_LOCAL_MESSAGE(cafmq::copy_appended)
+CAFMQ_LOCAL_MESSAGE(cafmq::copies_advanced)
+CAFMQ_LOCAL_MESSAGE(cafmq::watch_log)
+CAFMQ_LOCAL_MESSAGE(cafmq::log_grown)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_log_extent)
+CAFMQ_LOCAL_MESSAGE(cafmq::heal_log)
+CAFMQ_LOCAL_MESSAGE(cafmq::log_healed)
+CAFMQ_LOCAL_MESSAGE(cafmq::expire_copies)
+CAFMQ_LOCAL_MESSAGE(cafmq::require_copies)
+CAFMQ_LOCAL_MESSAGE(cafmq::copies_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::await_copy)
+CAFMQ_LOCAL_MESSAGE(cafmq::copy_complete)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_copies)
+CAFMQ_LOCAL_MESSAGE(cafmq::copies_status)
+CAFMQ_LOCAL_MESSAGE(cafmq::follow_member)
+CAFMQ_LOCAL_MESSAGE(cafmq::stop_following)
+CAFMQ_LOCAL_MESSAGE(cafmq::follow_news)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_follow_state)
+CAFMQ_LOCAL_MESSAGE(cafmq::change_duty)
+CAFMQ_LOCAL_MESSAGE(cafmq::duty_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::take_metadata)
+CAFMQ_LOCAL_MESSAGE(cafmq::metadata_taken)
+CAFMQ_LOCAL_MESSAGE(cafmq::master_told)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_replication_status)
+CAFMQ_LOCAL_MESSAGE(cafmq::keep_duty)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_owners)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_popped)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_all_progress)
+CAFMQ_LOCAL_MESSAGE(cafmq::all_progress)
+CAFMQ_LOCAL_MESSAGE(cafmq::merge_progress)
+CAFMQ_LOCAL_MESSAGE(cafmq::save_members)
+CAFMQ_LOCAL_MESSAGE(cafmq::log_completed)

@@ -5,8 +5,8 @@
 #include <caf/sec.hpp>
 #include <cassert>
 
-#include "messages/reason_transport.hpp"
-#include "messages/released_reasons.hpp"
+#include "messages/error_context.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace cafmq {
 
@@ -28,6 +28,12 @@ errc code_of_reason(error_reason reason) {
     case error_reason::static_topic: return errc::invalid_parameter;
   }
   return errc::system_error;
+}
+
+const error_context* context_of(const caf::error& x) {
+  if (!x || x.category() != error_category || !x.context().match_elements<error_context>())
+    return nullptr;
+  return &x.context().get_as<error_context>(0);
 }
 
 } // namespace
@@ -74,36 +80,41 @@ const char* describe(errc code) {
   return "an unknown error code";
 }
 
+caf::error make_error(errc code, error_reason reason, std::string context) {
+  return {static_cast<std::uint8_t>(code), error_category,
+          make_message(error_context{std::move(context), reason})};
+}
+
 caf::error make_error(errc code, std::string context) {
-  return error_with_reason(code, error_reason::none, std::move(context));
+  return make_error(code, error_reason::none, std::move(context));
 }
 
 caf::error make_error(error_reason reason, const std::string& context) {
   assert(reason != error_reason::none);
-  return error_with_reason(code_of_reason(reason), reason, context);
+  return make_error(code_of_reason(reason), reason, context);
 }
 
 error_reason reason_of(const caf::error& x) {
-  if (!x || x.context().empty()) return error_reason::none;
-  const auto reason = carried_reason(x);
-  return reason ? *reason : reason_of_released(code_of(x), sentence(x));
+  const auto* context = context_of(x);
+  return context == nullptr ? error_reason::none : context->reason;
 }
 
 caf::error make_quota_error(const std::string& context) {
-  return make_error(error_reason::rate_quota, std::string{released_quota_start} + context);
+  return make_error(error_reason::rate_quota, "rate quota exceeded: " + context);
 }
 
 bool is_quota_error(const caf::error& x) { return reason_of(x) == error_reason::rate_quota; }
 
 caf::error make_layout_error(const std::string& context) {
-  return make_error(error_reason::layout_change, std::string{released_layout_start} + context);
+  return make_error(error_reason::layout_change, "the queue layout is changing: " + context);
 }
 
 bool is_layout_error(const caf::error& x) { return reason_of(x) == error_reason::layout_change; }
 
-caf::error outdated_server_error() {
-  return make_error(errc::not_supported,
-                    "the server's release does not support this operation; upgrade the server");
+caf::error unknown_request_error(std::string_view name) {
+  return make_error(errc::not_supported, "the server's release does not know the request "
+                                           + std::string{name.substr(0, 64)}
+                                           + "; upgrade the server");
 }
 
 errc code_of(const caf::error& x) {
@@ -115,10 +126,8 @@ errc code_of(const caf::error& x) {
 }
 
 std::string sentence(const caf::error& x) {
-  auto code = code_of(x);
-  if (x && x.category() == error_category && x.context().match_elements<std::string>())
-    return x.context().get_as<std::string>(0);
-  return describe(code);
+  const auto* context = context_of(x);
+  return context == nullptr ? describe(code_of(x)) : context->text;
 }
 
 } // namespace cafmq

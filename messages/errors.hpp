@@ -5,6 +5,7 @@
 #include <caf/make_message.hpp>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "messages/errc.hpp"
 
@@ -38,6 +39,8 @@ enum class error_reason : std::uint8_t {
 
 /// An error with the code of `reason`. Pre: `reason` is not `none`.
 caf::error make_error(error_reason reason, const std::string& context);
+/// For an error of a peer, whose reason may be that of a later release.
+caf::error make_error(errc code, error_reason reason, std::string context);
 error_reason reason_of(const caf::error& x);
 
 /// For `error_reason::rate_quota`.
@@ -49,7 +52,7 @@ caf::error make_layout_error(const std::string& context);
 bool is_layout_error(const caf::error& x);
 
 /// not_supported, for a request that the server's release does not have.
-caf::error outdated_server_error();
+caf::error unknown_request_error(std::string_view name);
 
 /// Our code inside `x`; `none` for success, `request_timeout` and `system_error` for CAF's own
 /// errors.

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
 #include "messages/message.hpp"
 #include "messages/message_type.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -25,14 +25,14 @@ struct duration_counts {
   std::vector<std::int64_t> counts{}; ///< one more than there are limits; empty: nothing counted
   std::int64_t total_us = 0;
 };
-CAFMQ_INSPECT(duration_counts, counts, total_us)
+CAFMQ_WIRE(duration_counts)
 
 struct broker_work {
   std::int64_t bytes_in = 0;  ///< of messages that were stored
   std::int64_t bytes_out = 0; ///< of messages that were given to consumers
   duration_counts sends{};    ///< from taking a batch until it was acknowledged
 };
-CAFMQ_INSPECT(broker_work, bytes_in, bytes_out, sends)
+CAFMQ_WIRE(broker_work)
 
 /// What a node's process has of its machine.
 struct machine_status {
@@ -42,7 +42,7 @@ struct machine_status {
   std::int64_t memory_bytes = 0;     ///< resident
   wall_time_ms certificate_ends = 0; ///< 0: the node has no certificate of its own
 };
-CAFMQ_INSPECT(machine_status, clock, open_files, open_files_max, memory_bytes, certificate_ends)
+CAFMQ_WIRE(machine_status)
 
 /// The size classes of stored messages, in bytes (RocketMQ: BrokerMetricsManager.java).
 inline constexpr std::array<std::int64_t, 6> message_size_limits = {1 << 10, 4 << 10, 512 << 10,
@@ -56,10 +56,10 @@ struct topic_traffic {
   std::int64_t messages = 0;
   std::int64_t bytes = 0;
 
-  // Of stored messages. These stay in the process: others get a sum of each type, without its name.
+  // Of stored messages.
   message_type type = message_type::any;
   size_counts sizes{};
 };
-CAFMQ_INSPECT(topic_traffic, topic, group, messages, bytes)
+CAFMQ_WIRE(topic_traffic)
 
 } // namespace cafmq

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "messages/admin.hpp"
-#include "messages/handles/typed_handle.hpp"
+#include "messages/group_settings.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -45,10 +45,6 @@ struct retention_done {};
 /// The node to its broker, before a clean stop. A master that still has timers or open transactions
 /// then stays known to the name servers, as missing. Response: `delayed_count`, of both.
 struct prepare_stop {};
-
-using gateway_host_handle =
-  typed_handle<group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
-               retention_done(run_retention), group_config(get_group_config)>;
 
 } // namespace cafmq
 

@@ -4,12 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
-// Lanes and rate limits of consumer groups. Both are set as attributes of a group. The requests
-// need `capability::group_flow`.
+// Lanes and rate limits of consumer groups. Both are set as attributes of a group.
 
 inline constexpr const char* lane_parent_attribute = "lane.parent";
 inline constexpr const char* lane_filter_attribute = "lane.filter";
@@ -31,11 +31,11 @@ enum class lane_state : std::uint8_t {
 struct get_group_demand {
   group_name group;
 };
-CAFMQ_INSPECT(get_group_demand, group)
+CAFMQ_WIRE(get_group_demand)
 
 struct group_demand {
   std::int64_t per_second = 0; ///< the whole limit, if requests are waiting
 };
-CAFMQ_INSPECT(group_demand, per_second)
+CAFMQ_WIRE(group_demand)
 
 } // namespace cafmq

@@ -5,9 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
-// The lag of consumer groups, with its accuracy. The requests need `capability::lag_reports`.
+// The lag of consumer groups, with its accuracy.
 
 namespace cafmq {
 
@@ -31,7 +32,7 @@ struct topic_lag_details {
   bool is_dropped = false;  ///< the group has members, and none subscribes to it; its lag is 0
   bool is_read_unordered = false; ///< although it is a FIFO topic
 };
-CAFMQ_INSPECT(topic_lag_details, topic, at_most, is_dropped, is_read_unordered)
+CAFMQ_WIRE(topic_lag_details)
 
 /// Completes a `group_summary`.
 struct lag_details {
@@ -47,7 +48,7 @@ struct lag_details {
     return sum;
   }
 };
-CAFMQ_INSPECT(lag_details, accuracy, topics, is_paused)
+CAFMQ_WIRE(lag_details)
 
 /// Of consumer groups.
 using lag_details_table = std::map<group_name, lag_details>;

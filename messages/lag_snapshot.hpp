@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "messages/handles/typed_handle.hpp"
-#include "messages/lag.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -25,8 +24,6 @@ struct lag_snapshot {
   std::vector<std::shared_ptr<const reported_group>> groups; ///< sorted by name, producers first
   std::chrono::milliseconds age{0}; ///< of the oldest previous result in it
 };
-
-using lag_snapshot_handle = typed_handle<lag_snapshot(get_lag_snapshot)>;
 
 } // namespace cafmq
 

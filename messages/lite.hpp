@@ -8,14 +8,13 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
 #include "messages/popping.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 // A lite topic is the messages of a parent topic that have the same `lite_topic_property`. Each
 // member of a lite group has its own set of lite topics, and pops only these, each in order.
-// Release 1.0 knows none of these messages; proxies refuse its brokers before they send one.
 
 inline constexpr std::string_view lite_topic_property = "__LITE_TOPIC";
 
@@ -58,27 +57,19 @@ struct sync_lite_topics {
   std::uint64_t revision = 0;
   lite_start start = lite_start::last; ///< of `add`
   std::int64_t start_value = 0;
-
-  // The broker fills these in; they stay in the process.
-  std::int32_t queues = 0;
-  bool is_exclusive = false;
 };
-CAFMQ_INSPECT(sync_lite_topics, group, client, topic, change, names, revision_before, revision,
-              start, start_value)
+CAFMQ_WIRE(sync_lite_topics)
 
 struct lite_topics_synced {};
-CAFMQ_INSPECT_EMPTY(lite_topics_synced)
+CAFMQ_WIRE(lite_topics_synced)
 
 /// A pop of the member's lite topics: at most one message of each. Response: `popped_lite`. The
 /// messages are settled with `settle_popped`.
-struct pop_lite : pop_messages {
+struct pop_lite {
+  pop_messages pop;
   std::uint64_t revision = 0;
-
-  std::chrono::milliseconds expiration{0}; ///< of idle lite topics; the broker fills it in
-  std::int32_t retry_queues = 0;           ///< of the group's retry topic here; likewise
 };
-CAFMQ_INSPECT(pop_lite, group, client, topic, count_max, bytes_max, invisible, suspend, filter,
-              attempt, revision)
+CAFMQ_WIRE(pop_lite)
 
 /// At most one of the three is set.
 struct popped_lite {
@@ -86,6 +77,6 @@ struct popped_lite {
   std::vector<std::string> displaced{}; ///< another member has these lite topics now
   bool needs_sync = false;              ///< the broker has another revision of the member's set
 };
-CAFMQ_INSPECT(popped_lite, messages, displaced, needs_sync)
+CAFMQ_WIRE(popped_lite)
 
 } // namespace cafmq

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -68,7 +68,7 @@ struct message {
            || (timer != properties.end() && timer->first.starts_with(property::timer_prefix));
   }
 };
-CAFMQ_INSPECT(message, topic, body, properties, flag)
+CAFMQ_WIRE(message)
 
 /// A queue in the whole cluster. Ordered as RocketMQ's clients order it: topic, broker name, queue
 /// id.
@@ -79,7 +79,7 @@ struct message_queue {
 
   auto operator<=>(const message_queue&) const = default;
 };
-CAFMQ_INSPECT(message_queue, topic, broker, id)
+CAFMQ_WIRE(message_queue)
 
 /// A queue on the broker that is being asked.
 struct local_queue {
@@ -88,7 +88,7 @@ struct local_queue {
 
   auto operator<=>(const local_queue&) const = default;
 };
-CAFMQ_INSPECT(local_queue, topic, id)
+CAFMQ_WIRE(local_queue)
 
 /// Which life of a queue an offset belongs to. A topic that is deleted and made again begins anew,
 /// and a log that lost its end in a crash stores other messages under offsets that were in use
@@ -99,7 +99,7 @@ struct queue_history {
 
   bool operator==(const queue_history&) const = default;
 };
-CAFMQ_INSPECT(queue_history, topic_created, log_epoch)
+CAFMQ_WIRE(queue_history)
 
 /// Answers to requests go to the topic that is called like their cluster, and this.
 inline constexpr std::string_view reply_topic_suffix = "_REPLY_TOPIC";

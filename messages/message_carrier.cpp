@@ -2,7 +2,6 @@
 
 #include <caf/detail/message_data.hpp>
 #include <caf/detail/stringification_inspector.hpp>
-#include <caf/sec.hpp>
 #include <caf/type_erased_value.hpp>
 #include <caf/type_nr.hpp>
 #include <string>
@@ -33,12 +32,8 @@ protected:
   }
   ~trailing_value() { with_.destroy(value_); }
 
-  caf::error load_value(caf::deserializer& source) {
-    return with_.load != nullptr ? with_.load(source, value_) : caf::sec::unknown_type;
-  }
-  caf::error save_value(caf::serializer& sink) const {
-    return with_.save != nullptr ? with_.save(sink, value_) : caf::sec::unknown_type;
-  }
+  caf::error load_value(caf::deserializer& source) { return inspect_wire(source, with_, value_); }
+  caf::error save_value(caf::serializer& sink) const { return inspect_wire(sink, with_, value_); }
   std::string print_value() const {
     if (with_.print == nullptr) return "<unprintable>";
     std::string result;

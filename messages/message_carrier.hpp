@@ -5,17 +5,25 @@
 #include <caf/fwd.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/message.hpp>
+#include <caf/type_id.hpp>
 #include <cstddef>
 #include <new>
 #include <type_traits>
 #include <typeinfo>
 #include <utility>
 
+#include "messages/wire.hpp"
+
 // CAF carries a message in class templates with some fifty functions, which each file compiles
 // again for each type that it sends. Our messages travel in three ordinary classes instead, which
 // know a type by a table of functions. CAF calls `make_message` and `make_mailbox_element` without
 // qualification, and so finds the overloads below. The wire format is the same, and both kinds of
 // carrier can meet in one program.
+
+namespace cafmq::wire {
+class reader;
+class writer;
+} // namespace cafmq::wire
 
 namespace cafmq::detail {
 
@@ -26,10 +34,11 @@ struct message_functions {
   void (*move)(void* to, void* from);
   void (*destroy)(void*);
 
-  // Null for a message that stays in its process.
+  // Empty for a message that stays in its process.
+  std::string_view name{};
   void (*make_default)(void*) = nullptr;
-  caf::error (*load)(caf::deserializer&, void*) = nullptr;
-  caf::error (*save)(caf::serializer&, void*) = nullptr;
+  bool (*read)(wire::reader&, void*) = nullptr;
+  void (*write)(wire::writer&, const void*) = nullptr;
   void (*print)(caf::detail::stringification_inspector&, void*) = nullptr;
 };
 
@@ -42,11 +51,17 @@ struct lifetime_of {
   static void destroy(void* value) { static_cast<T*>(value)->~T(); }
 
   static constexpr message_functions functions{typeid(T), sizeof(T), copy, move, destroy};
+  static const message_functions& get() { return functions; }
 };
 
-/// Has a member `functions` for the types of message_list.hpp and of `CAFMQ_LOCAL_MESSAGE`.
+/// Has a member `get` for the types of `CAFMQ_WIRE` and of `CAFMQ_LOCAL_MESSAGE`.
 template <class T>
 struct carried {};
+
+template <wire_struct T>
+struct carried<T> {
+  static const message_functions& get() { return wire_functions(std::type_identity<T>{}); }
+};
 
 /// What a carrier's value is constructed from.
 struct message_source {
@@ -56,11 +71,11 @@ struct message_source {
 };
 
 template <class T, class Plain = std::remove_cvref_t<T>>
-using if_carried = decltype(&carried<Plain>::functions);
+using if_carried = decltype(&carried<Plain>::get);
 
 template <class T, class Plain = std::remove_cvref_t<T>>
 message_source source_of(T&& value) {
-  return {carried<Plain>::functions, &value, std::is_same_v<T, Plain>};
+  return {carried<Plain>::get(), &value, std::is_same_v<T, Plain>};
 }
 
 caf::type_erased_value_ptr carry_as_value(const message_source& from);
@@ -83,6 +98,13 @@ caf::message make_message(T&& value) {
 namespace caf {
 
 using cafmq::make_message;
+
+/// CAF 0.17 only checks that there is one. It lies far above `first_custom_type_id`, where the
+/// types of an application begin.
+template <cafmq::detail::wire_struct T>
+struct type_id<T> {
+  static constexpr type_id_t value = 47'000;
+};
 
 template <class T, class = cafmq::detail::if_carried<T>>
 mailbox_element_ptr make_mailbox_element(strong_actor_ptr sender, message_id id,

@@ -9,6 +9,7 @@
 #include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/name_server.hpp"
+#include "messages/topic_route.hpp"
 
 // What the sessions of the remoting protocol ask their name server beyond the native protocol.
 // These messages stay in the process.
@@ -25,7 +26,6 @@ struct register_apache_broker {
   std::string ha_address; ///< where its slaves replicate from
   /// After this silence it leaves the routes; 0: the name server's timeout.
   std::chrono::milliseconds timeout{0};
-  std::string zone{};
 };
 
 using kv_entries = std::map<std::string, std::string>;
@@ -103,12 +103,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::change_kv_config)
 CAFMQ_LOCAL_MESSAGE(cafmq::get_kv_namespace)
 CAFMQ_LOCAL_MESSAGE(cafmq::kv_namespace)
 
-namespace cafmq {
-
-using name_server_local_handle =
-  typed_handle<apache_broker_registered(register_apache_broker),
-               name_server_changed(apache_broker_signal), name_server_changed(set_topic_queues),
-               name_server_changed(remove_topic_route), ordered_route(get_ordered_route),
-               name_server_changed(change_kv_config), kv_namespace(get_kv_namespace)>;
-
-} // namespace cafmq
+namespace cafmq {} // namespace cafmq

@@ -15,7 +15,6 @@ struct readiness_changed {
   std::string obstacle; ///< as in `name_server_status`
 };
 
-using readiness_source_handle = typed_handle<void(watch_readiness)>;
 using readiness_watcher_handle = typed_handle<void(readiness_changed)>;
 
 } // namespace cafmq

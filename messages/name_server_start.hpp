@@ -9,8 +9,6 @@ namespace cafmq {
 /// time to register: only then does a missing route mean that there is no such topic.
 struct await_registrations {};
 
-using name_server_start_handle = typed_handle<await_registrations(await_registrations)>;
-
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::await_registrations)

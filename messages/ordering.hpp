@@ -5,13 +5,11 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
-#include "messages/producing.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
-// How the brokers of a FIFO topic keep the order of its message groups (decision 0031). These
-// requests need `capability::queue_layouts`.
+// How the brokers of a FIFO topic keep the order of its message groups (decision 0031).
 
 /// A broker name's part of a layout. Of two, the greater one is valid.
 struct layout_share {
@@ -21,17 +19,10 @@ struct layout_share {
 
   auto operator<=>(const layout_share&) const = default;
 };
-CAFMQ_INSPECT(layout_share, revision, queues, is_retired)
+CAFMQ_WIRE(layout_share)
 
 /// The queues over which a topic's message groups are hashed.
 using queue_layout = std::map<broker_name, layout_share>;
-
-/// Carries `send_batch::layout` to another process. Response: `send_receipt`.
-struct send_ordered {
-  send_batch batch;
-  std::int64_t layout = 0;
-};
-CAFMQ_INSPECT(send_ordered, batch, layout)
 
 /// Response: `layout_report`. Errors: is_slave, topic_not_exist; not_supported, if it is no FIFO
 /// topic here.
@@ -40,7 +31,7 @@ struct get_layout {
   std::int64_t version = 0;
   group_name group{}; ///< empty: one that has consumed nothing
 };
-CAFMQ_INSPECT(get_layout, topic, version, group)
+CAFMQ_WIRE(get_layout)
 
 struct layout_report {
   queue_layout layout;      ///< as it is in the broker's log
@@ -48,6 +39,6 @@ struct layout_report {
   /// The message groups of that backlog, as in `open_message::order`; empty: unknown.
   std::vector<std::uint32_t> message_groups{};
 };
-CAFMQ_INSPECT(layout_report, layout, has_backlog, message_groups)
+CAFMQ_WIRE(layout_report)
 
 } // namespace cafmq

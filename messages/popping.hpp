@@ -5,12 +5,11 @@
 #include <vector>
 
 #include "messages/byte_block.hpp"
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
 #include "messages/message.hpp"
-#include "messages/read_lease.hpp"
+#include "messages/message_filter.hpp"
+#include "messages/subscription.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -59,32 +58,20 @@ struct pop_messages {
   /// messages again, in order. 0: it does not.
   std::uint32_t attempt = 0;
 
-  std::int32_t queues = 0;         ///< of the topic here; the broker fills it in, like the next
-  bool is_by_priority = false;     ///< the topic's last queue comes first
-  std::int32_t deliveries_max = 0; ///< of a message; then it is a dead letter
-
-  // These stay in the process.
   queue_id queue{-1}; ///< only from this one; below 0: from any
   pop_purpose purpose = pop_purpose::take;
-  bool is_first_queue_highest = false; ///< with `is_by_priority`; the broker fills it in
-  bool takes_retries_last = false;     ///< likewise
-  bool is_admitted = false;            ///< as in `pull_messages`
-  bool is_handover = false;            ///< the broker takes a lane's messages for its parent
-  read_lease lease{};                  ///< of the policy by which the broker has admitted it
 };
-CAFMQ_INSPECT(pop_messages, group, client, topic, count_max, bytes_max, invisible, suspend, filter,
-              from, order, attempt, queues, is_by_priority, deliveries_max)
+CAFMQ_WIRE(pop_messages)
 
 struct popped_messages {
   local_queue queue;
   queue_history history;  ///< the life of the queue that all offsets here belong to
   wall_time_ms since = 0; ///< as in `pop_progress`
   std::int32_t count = 0;
-  byte_block records;                   ///< whole ones, as in `pulled_messages`
+  budgeted<byte_block> records;         ///< whole ones, as in `pulled_messages`
   std::vector<std::int32_t> deliveries; ///< of each message, with this one
-  std::shared_ptr<void> charge{};       ///< as in `pulled_messages`
 };
-CAFMQ_INSPECT(popped_messages, queue, history, since, count, records, deliveries)
+CAFMQ_WIRE(popped_messages)
 
 /// One delivery of a message: whoever got it can settle it.
 struct pop_receipt {
@@ -96,17 +83,16 @@ struct pop_receipt {
 
   bool operator==(const pop_receipt&) const = default;
 };
-CAFMQ_INSPECT(pop_receipt, queue, history, since, offset, delivery)
+CAFMQ_WIRE(pop_receipt)
 
 enum class pop_outcome : std::uint8_t {
   done = 0,     ///< nobody gets it again
   again = 1,    ///< it comes again after `after`, counted from now
   untried = 2,  ///< it comes again at once, as if it had not been given out
   hopeless = 3, ///< nobody can ever do it: a dead letter
-  /// As `again`, but the next delivery has the same number. Release 1.0 does not know it.
+  /// As `again`, but the next delivery has the same number.
   suspended = 4,
-  /// Changes nothing, and is late unless the message is finished. Send it only with a receipt that
-  /// was late: releases before 1.3 take it for a failure.
+  /// Changes nothing, and is late unless the message is finished.
   verify = 5,
 };
 
@@ -122,29 +108,26 @@ struct settle_popped {
   std::vector<pop_receipt> receipts;
   pop_outcome outcome = pop_outcome::done;
   std::chrono::milliseconds after{0};
-
-  topic_name
-    lite_parent{}; ///< of a lite group; the broker fills it in, and it stays in the process
 };
-CAFMQ_INSPECT(settle_popped, group, receipts, outcome, after)
+CAFMQ_WIRE(settle_popped)
 
 struct popped_settled {
   /// Which receipts came too late, by their places: these messages are settled, or somebody else
   /// has them.
   std::vector<std::int32_t> late;
 };
-CAFMQ_INSPECT(popped_settled, late)
+CAFMQ_WIRE(popped_settled)
 
 /// A proxy renews the messages of a push consumer, and does not know those that the consumer got
 /// through another proxy, or from another master. Each of them would block its message group until
 /// its invisible time is over. They are delivered again at once, to this consumer only, and its
-/// waiting pops end. Response: `popped_settled`, empty. It needs `capability::pop_reclaims`.
+/// waiting pops end. Response: `popped_settled`, empty.
 struct reclaim_popped {
   group_name group;
   client_id client;
   topic_name topic;                    ///< the group's retry topic counts, too
   std::vector<pop_receipt> receipts{}; ///< these stay as they are: the proxy renews them
 };
-CAFMQ_INSPECT(reclaim_popped, group, client, topic, receipts)
+CAFMQ_WIRE(reclaim_popped)
 
 } // namespace cafmq

@@ -7,11 +7,9 @@
 #include <vector>
 
 #include "messages/byte_block.hpp"
-#include "messages/delayed_batches.hpp"
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
-#include "messages/message_type.hpp"
 #include "messages/send_result.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -38,34 +36,17 @@ struct send_batch {
   bool half = false;
   bool any_type = false; ///< the topic's type does not count, as at RocketMQ's brokers
 
-  // What the broker notes at its front door, which stays in the process.
-  std::shared_ptr<void> charge;                  ///< room in memory, given back with the last copy
-  std::chrono::steady_clock::time_point taken{}; ///< when it came
-  message_type type = message_type::normal;      ///< of its first message
-  /// The broker has accepted these messages before, so today's limits for sends do not apply.
-  bool was_accepted = false;
-  /// The sender takes any receipt for a confirmation, so every status but SEND_OK is an error.
-  bool needs_replicas = false;
-  /// With `repeated`: no earlier attempt lies before this position.
-  log_position not_before{};
-  /// A gateway batches only sends that agree in this.
-  delay_class delay = not_delayed;
-  std::string half_user{}; ///< see messages/send_user.hpp
   /// The fingerprint of the queues among which a message group has chosen `queue`; 0: none has.
   std::int64_t layout = 0;
-  /// Of a compacted topic: a message is left out if the store has a newer one of its key.
-  bool is_key_copy = false;
-  /// Its sender stops waiting then; zero: that is unknown.
-  std::chrono::steady_clock::time_point deadline{};
+  std::string user{}; ///< whose quota it counts for, as a gateway says; empty: nobody's
 };
-CAFMQ_INSPECT(send_batch, producer_group, topic, queue, count, wait_store, drafts, repeated, half,
-              any_type)
+CAFMQ_WIRE(send_batch)
 
 /// The same without an answer: nothing is promised and nothing reported.
 struct send_oneway {
   send_batch batch;
 };
-CAFMQ_INSPECT(send_oneway, batch)
+CAFMQ_WIRE(send_oneway)
 
 /// A consumer has answered a request: the broker to the producer group, and that to the client.
 struct take_reply {
@@ -73,20 +54,6 @@ struct take_reply {
   broker_name broker;
   byte_block record;
 };
-CAFMQ_INSPECT(take_reply, client, broker, record)
-
-/// The batch is stored. The records lie contiguously from `first_position`, so the sender, who
-/// knows their sizes, knows the position and hence the offset message id of each.
-struct send_receipt {
-  send_status status = send_status::send_ok;
-  queue_offset first_offset;
-  log_position first_position;
-  wall_time_ms store_timestamp = 0;
-  queue_id queue{-1}; ///< where the broker has chosen it; below 0: as the batch says
-  /// Of the second message and the following ones, where the broker has named them: over RocketMQ's
-  /// protocol it adds properties, so the sender does not know the sizes. Not serialized.
-  std::vector<log_position> later_positions{};
-};
-CAFMQ_INSPECT(send_receipt, status, first_offset, first_position, store_timestamp, queue)
+CAFMQ_WIRE(take_reply)
 
 } // namespace cafmq

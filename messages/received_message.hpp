@@ -9,6 +9,7 @@
 
 #include "messages/byte_block.hpp"
 #include "messages/message.hpp"
+#include "messages/send_result.hpp"
 
 namespace cafmq {
 
@@ -18,7 +19,7 @@ class received_message {
 public:
   received_message() = default;
   /// `broker`: the name of the broker it came from, shared by all messages of a pull.
-  /// Pre: a valid record stands in `block` at `at`.
+  /// Without a valid record in `block` at `at`, all its fields are empty.
   received_message(byte_block block, std::uint32_t at, std::shared_ptr<const std::string> broker);
 
   /// As the producer gave it, decompressed. Empty, with `body_problem()`, when it cannot be

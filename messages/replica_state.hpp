@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "messages/controlling.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
-// What replicas and controllers with `capability::quorums` tell each other. With earlier releases
-// they use the messages of controlling.hpp that these contain.
+// What replicas and controllers tell each other.
 
 /// Where a log ends. Of two replicas of one log, the greater has every acknowledged record of the
 /// other.
@@ -21,7 +21,7 @@ struct log_tip {
 
   auto operator<=>(const log_tip&) const = default;
 };
-CAFMQ_INSPECT(log_tip, epoch, end)
+CAFMQ_WIRE(log_tip)
 
 /// Why a replica cannot do a master's job well.
 enum class replica_fault : std::uint8_t {
@@ -33,7 +33,7 @@ enum class replica_fault : std::uint8_t {
   unreachable, ///< a master that far fewer name servers reach than another replica
 };
 
-/// What keeps a stale replica from winning an election. The defaults stand for release 1.0.
+/// What keeps a stale replica from winning an election.
 struct replica_standing {
   /// Since its process started, it has led or has caught up with a master. Otherwise its store may
   /// be an old copy.
@@ -44,7 +44,7 @@ struct replica_standing {
 
   bool operator==(const replica_standing&) const = default;
 };
-CAFMQ_INSPECT(replica_standing, is_verified, is_master, peers, is_restored)
+CAFMQ_WIRE(replica_standing)
 
 /// The controllers want replicas to stop following the master of `epoch`, so that it can
 /// acknowledge nothing more with them.
@@ -54,7 +54,7 @@ struct epoch_fence {
 
   bool operator==(const epoch_fence&) const = default;
 };
-CAFMQ_INSPECT(epoch_fence, epoch, token)
+CAFMQ_WIRE(epoch_fence)
 
 struct replica_condition {
   log_tip tip;
@@ -66,53 +66,45 @@ struct replica_condition {
   epoch_fence fence{};                   ///< it has obeyed this one, and `tip` is from afterwards
   std::int32_t name_servers = 0;         ///< that reach it
 };
-CAFMQ_INSPECT(replica_condition, tip, newest_epoch, log_id, fault, replicas_min, reachable, fence,
-              name_servers)
+CAFMQ_WIRE(replica_condition)
 
-/// As `report_member`. Response: `replica_directive`.
+/// A broker says that it lives, and how far its log is; to all controllers, several times in each
+/// lease. Response: `replica_directive`, by the leading one alone. Error: is_slave, by the others.
 struct report_replica {
   report_member member;
   replica_standing standing;
   replica_condition condition;
   bool gets_responses = true; ///< to the earlier ones, so the link works in both directions
 };
-CAFMQ_INSPECT(report_replica, member, standing, condition, gets_responses)
+CAFMQ_WIRE(report_replica)
 
 /// A replica as the controller leader sees it.
 struct known_replica {
   std::int64_t id = 0;
   std::string address;
   bool is_running = false;
-  bool obeys_fences = false; ///< false: it runs an earlier release, or has not reported
   replica_fault fault = replica_fault::none;
 
   bool operator==(const known_replica&) const = default;
 };
-CAFMQ_INSPECT(known_replica, id, address, is_running, obeys_fences, fault)
+CAFMQ_WIRE(known_replica)
 
 /// The response to a report. The controller leader also sends it when something has changed; it
 /// then grants no lease.
 struct replica_directive {
   member_told told;
-  std::int32_t quorum = 0; ///< of `told.reign.in_sync`, as in `replica_set`; -1: not known
+  std::int32_t quorum = 0;               ///< of `told.reign.in_sync`, as in `replica_set`
   std::vector<known_replica> replicas{}; ///< sorted by id
   std::string log_id{};                  ///< that the controllers have recorded
   bool may_discard = false;  ///< a slave may set aside acknowledged messages that its master lacks
   bool wants_probes = false; ///< the master has a fault: who can reach whom?
   epoch_fence fence{};
 };
-CAFMQ_INSPECT(replica_directive, told, quorum, replicas, log_id, may_discard, wants_probes, fence)
-
-/// As `change_in_sync`, with the quorum of the new set.
-struct change_replica_set {
-  change_in_sync change;
-  std::int32_t quorum = 0;
-};
-CAFMQ_INSPECT(change_replica_set, change, quorum)
+CAFMQ_WIRE(replica_directive)
 
 /// A tool to the controller leader. Response: `replica_listing`. Error: is_slave.
 struct list_replicas {};
-CAFMQ_INSPECT_EMPTY(list_replicas)
+CAFMQ_WIRE(list_replicas)
 
 /// The replicas that the controllers have recorded for a broker name. `forget_reign` removes those
 /// that are neither running nor in sync.
@@ -120,11 +112,11 @@ struct broker_replicas {
   cafmq::reign reign;
   std::vector<known_replica> replicas; ///< sorted by id
 };
-CAFMQ_INSPECT(broker_replicas, reign, replicas)
+CAFMQ_WIRE(broker_replicas)
 
 struct replica_listing {
   std::vector<broker_replicas> brokers; ///< sorted by name
 };
-CAFMQ_INSPECT(replica_listing, brokers)
+CAFMQ_WIRE(replica_listing)
 
 } // namespace cafmq

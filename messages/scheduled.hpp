@@ -6,7 +6,7 @@
 
 #include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -17,7 +17,7 @@ struct scheduled_cursor {
 
   auto operator<=>(const scheduled_cursor&) const = default;
 };
-CAFMQ_INSPECT(scheduled_cursor, level, offset)
+CAFMQ_WIRE(scheduled_cursor)
 
 /// To a master: messages of a topic that wait for their time. One request does a bounded part of
 /// the search. Response: `scheduled_page`. Errors: is_slave, system_busy, io_error.
@@ -28,7 +28,7 @@ struct list_scheduled {
   wall_time_ms due_until = INT64_MAX; ///< inclusive
   scheduled_cursor from{};
 };
-CAFMQ_INSPECT(list_scheduled, topic, key, due_from, due_until, from)
+CAFMQ_WIRE(list_scheduled)
 
 struct scheduled_page {
   byte_block records{};            ///< as they wait
@@ -36,6 +36,6 @@ struct scheduled_page {
   bool is_last = false;
   scheduled_cursor next{};
 };
-CAFMQ_INSPECT(scheduled_page, records, due, is_last, next)
+CAFMQ_WIRE(scheduled_page)
 
 } // namespace cafmq

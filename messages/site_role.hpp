@@ -4,19 +4,19 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 /// A master that has stopped for good in favor of the other site, and the log that it has left.
 struct site_handover {
   std::int64_t epoch = 0; ///< of that master; 0: there is no handover
-  log_position log_end{}; ///< without a handover, it carries `chosen_at` of site_rules.hpp
+  log_position log_end{};
   std::vector<std::int64_t> in_sync{}; ///< who could still be elected in its place
 
   bool operator==(const site_handover&) const = default;
 };
-CAFMQ_INSPECT(site_handover, epoch, log_end, in_sync)
+CAFMQ_WIRE(site_handover)
 
 /// What a replica stores about its site.
 struct site_role {
@@ -24,9 +24,12 @@ struct site_role {
   std::int64_t generation = 0;
   bool is_active = true; ///< else it is a learner
   site_handover handover{};
+  /// When the active site was chosen; 0: unknown. Sites that are forced while they are apart cannot
+  /// count each other's generations.
+  wall_time_ms chosen_at = 0;
 
   bool operator==(const site_role&) const = default;
 };
-CAFMQ_INSPECT(site_role, generation, is_active, handover)
+CAFMQ_WIRE(site_role)
 
 } // namespace cafmq

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
 #include "messages/site_role.hpp"
+#include "messages/wire.hpp"
 
 // Learners, and the two sites of a cluster (decision 0042). Only `get_site` and `learner_request`
 // pass from one site to the other, and neither changes anything there.
@@ -27,40 +27,44 @@ struct site_replica {
   std::int32_t configured_replicas_min = 1; ///< and as its file has it
   /// A learner has all that was confirmed up to so long ago; -1: it has copied nothing yet.
   std::int64_t lag_ms = -1;
-  std::int64_t lag_bytes = -1; ///< likewise
-  std::int64_t silent_ms = 0;  ///< the age of this report
-  std::string problem{};       ///< what needs an operator, a sentence; empty: nothing
+  std::int64_t lag_bytes = -1;    ///< likewise
+  std::int64_t silent_ms = 0;     ///< the age of this report
+  std::string problem{};          ///< of its role or replication, a sentence; empty: none
+  std::string store_problem{};    ///< likewise of a learner's store and users
+  bool awaits_other_site = false; ///< its site is empty, and does not know the other one's stores
 
   bool operator==(const site_replica&) const = default;
 };
-CAFMQ_INSPECT(site_replica, site, broker, member, address, role, is_master, epoch, log_end,
-              replicas_min, configured_replicas_min, lag_ms, lag_bytes, silent_ms, problem)
+CAFMQ_WIRE(site_replica)
 
 /// To a name server. Response: `site_listing`.
 struct get_site {
   /// Empty: all. Else its replicas, and those of the others that show the newest generation.
   broker_name broker{};
 };
-CAFMQ_INSPECT(get_site, broker)
+CAFMQ_WIRE(get_site)
 
 /// A replica to the name servers of its own site. Response: as for `get_site` with its name.
 struct report_site {
   site_replica own;
-  std::vector<site_replica> others{}; ///< of its name in the other site, as it has heard last
-  std::string active_name_server{};   ///< a ready one of the other site; empty: none is known
+  std::vector<site_replica> others{};  ///< of its name in the other site, as it has heard last
+  std::string active_name_server{};    ///< a ready one of the other site; empty: none is known
+  std::vector<broker_name> uncopied{}; ///< as the other site has listed them
 };
-CAFMQ_INSPECT(report_site, own, others, active_name_server)
+CAFMQ_WIRE(report_site)
 
 struct site_listing {
   std::vector<site_replica> replicas{}; ///< of this site, sorted by name and id
-  /// For all names, those of the other site. Also each `name_placeholder` of site_rules.hpp.
+  /// For all names, those of the other site.
   std::vector<site_replica> others{};
-  /// The registered one of the name; empty: none. For all names without any replica, it is the name
-  /// of the site if that is the standby.
-  std::string master{};
+  std::string master{}; ///< the registered one of the name; empty: none
   bool is_ready = true;
+  /// Broker names that the standby needs a learner of. The active site lists them for one name, and
+  /// the standby for all names.
+  std::vector<broker_name> uncopied{};
+  std::string standby_site{}; ///< for all names, if no replica runs and this site is the standby
 };
-CAFMQ_INSPECT(site_listing, replicas, others, master, is_ready)
+CAFMQ_WIRE(site_listing)
 
 /// An operator to a replica; it can be repeated. Response: `site_replica`, when it has obeyed.
 /// Errors: not_supported, without a second site; is_slave, if only a master can obey;
@@ -72,25 +76,23 @@ struct move_site {
   /// generation records that its site was chosen again.
   bool is_active = false;
 };
-CAFMQ_INSPECT(move_site, generation, is_active)
+CAFMQ_WIRE(move_site)
 
-/// A learner to a master: `describe_log`, `follow_log`, `copy_log` or `get_records` in the form of
-/// native_request.hpp, or `learner_users_type`. Response: `learner_response`. Errors: is_slave, and
-/// those of the request.
+/// A learner to a master: `describe_log`, `follow_log`, `copy_log`, `get_records` or
+/// `exchange_users` in the form of native_request.hpp. A table of users is ignored. Response:
+/// `learner_response`. Errors: is_slave, and those of the request.
 struct learner_request {
   std::string learner{}; ///< its address
   std::string type{};
   std::string body{};
+  /// An operator asks a learner for its users, which its master may lack.
+  bool wants_unmerged_users = false;
 };
-CAFMQ_INSPECT(learner_request, learner, type, body)
-
-/// The request has the digest of the learner's users, and the response the master's, if they
-/// differ.
-inline constexpr const char* learner_users_type = "users";
+CAFMQ_WIRE(learner_request)
 
 struct learner_response {
   std::string body{};
 };
-CAFMQ_INSPECT(learner_response, body)
+CAFMQ_WIRE(learner_response)
 
 } // namespace cafmq

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -22,15 +22,15 @@ struct store_finding {
   type kind = type::damage;
   std::string sentence;
 };
-CAFMQ_INSPECT(store_finding, kind, sentence)
+CAFMQ_WIRE(store_finding)
 
 /// Asked by tools. Response: `store_findings`.
 struct get_store_findings {};
-CAFMQ_INSPECT_EMPTY(get_store_findings)
+CAFMQ_WIRE(get_store_findings)
 
 struct store_findings {
   std::vector<store_finding> findings;
 };
-CAFMQ_INSPECT(store_findings, findings)
+CAFMQ_WIRE(store_findings)
 
 } // namespace cafmq

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -39,11 +39,15 @@ struct topic_config {
   bool readable() const { return (perm & permission::read) != 0; }
   bool writable() const { return (perm & permission::write) != 0; }
 };
-CAFMQ_INSPECT(topic_config, topic, read_queues, write_queues, perm, sys_flag, order, attributes,
-              created)
+CAFMQ_WIRE(topic_config)
 
 /// Attributes to set, and without a value to remove. Those that are not named stay.
 using attribute_changes = std::map<std::string, std::optional<std::string>>;
+
+/// The change that sets `value`, or removes the attribute if that is empty.
+inline std::optional<std::string> set_or_removed(std::string value) {
+  return value.empty() ? std::nullopt : std::optional{std::move(value)};
+}
 
 /// The version of a broker's topic table: a name server replaces what it knows when it differs
 /// (RocketMQ: DataVersion.java).
@@ -53,41 +57,6 @@ struct data_version {
 
   bool operator==(const data_version&) const = default;
 };
-CAFMQ_INSPECT(data_version, counter, timestamp)
-
-/// The queues of a topic on one broker name.
-struct queue_route {
-  broker_name broker;
-  std::int32_t read_queues = 0;
-  std::int32_t write_queues = 0;
-  std::int32_t perm = 0;
-
-  bool operator==(const queue_route&) const = default;
-};
-CAFMQ_INSPECT(queue_route, broker, read_queues, write_queues, perm)
-
-/// Where the members of a broker name are reached, by broker id: 0 is the master.
-struct broker_route {
-  cluster_name cluster;
-  broker_name broker;
-  std::map<std::int64_t, std::string> addresses; ///< host:port of the native link
-  std::int64_t epoch = 0; ///< which reign of a master this is; the highest one counts
-  /// The slave to which consumers turn while the master is away or silent; 0: none.
-  std::int64_t acting = 0;
-
-  bool operator==(const broker_route&) const = default;
-};
-CAFMQ_INSPECT(broker_route, cluster, broker, addresses, epoch, acting)
-
-/// Which live brokers serve a topic: what a client needs to send and consume. Sorted by broker
-/// name.
-struct topic_route {
-  topic_name topic;
-  std::vector<queue_route> queues;
-  std::vector<broker_route> brokers;
-
-  bool operator==(const topic_route&) const = default;
-};
-CAFMQ_INSPECT(topic_route, topic, queues, brokers)
+CAFMQ_WIRE(data_version)
 
 } // namespace cafmq

@@ -8,8 +8,8 @@
 
 #include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
-#include "messages/inspect.hpp"
 #include "messages/message.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -49,7 +49,7 @@ struct transaction_decision {
   queue_offset half; ///< where it waits, as its receipt says
   transaction_state state = transaction_state::unknown;
 };
-CAFMQ_INSPECT(transaction_decision, unique_key, half, state)
+CAFMQ_WIRE(transaction_decision)
 
 /// A log that has lost a half message gives its offset to another, which may have the same id. So a
 /// decision can be followed by this entry, with the log position from its receipt or its check.
@@ -72,17 +72,14 @@ inline log_position origin_of(const std::vector<transaction_decision>& all, std:
 struct end_transactions {
   group_name producer_group;
   std::vector<transaction_decision> decisions;
-  /// Whether the sender may decide for a topic; null: for all. Other transactions stay open, and
-  /// are reported as `gone`. It stays in the process.
-  std::function<bool(const topic_name&)> is_permitted{};
 };
-CAFMQ_INSPECT(end_transactions, producer_group, decisions)
+CAFMQ_WIRE(end_transactions)
 
 /// `open`: there was no decision, or another one is being carried out.
 struct transactions_ended {
   std::vector<transaction_end> ends; ///< in the order of the decisions
 };
-CAFMQ_INSPECT(transactions_ended, ends)
+CAFMQ_WIRE(transactions_ended)
 
 /// How did these end? The broker to a producer group, and that to one of its members, which answers
 /// with `end_transactions`.
@@ -92,12 +89,12 @@ struct check_transactions {
   std::vector<queue_offset> halves;
   byte_block records; ///< as consumers would get them, in the same order
 };
-CAFMQ_INSPECT(check_transactions, group, broker, halves, records)
+CAFMQ_WIRE(check_transactions)
 
 /// The group's answer.
 struct transactions_checked {
   bool is_asked = false; ///< false: no member is there that has answers
 };
-CAFMQ_INSPECT(transactions_checked, is_asked)
+CAFMQ_WIRE(transactions_checked)
 
 } // namespace cafmq

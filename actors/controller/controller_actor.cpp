@@ -36,14 +36,8 @@ void send_directives(controller_pointer self, const broker_name& broker) {
   const auto& state = self->state;
   for (auto one = state.members.lower_bound({broker, INT64_MIN});
        one != state.members.end() && one->first.first == broker; ++one) {
-    const auto& [keeper, report, takes_directives] = one->second;
-    auto directive = state.course->directive_for(report, self->clock().now());
-    if (takes_directives) {
-      self->send(caf::actor_cast<directive_listener_handle>(keeper), std::move(directive));
-    } else if (directive.told.reign.epoch > 0) {
-      auto told = as_member_told(directive, report.member);
-      self->send(keeper, reign_changed{std::move(told.reign), std::move(directive.told.gone)});
-    }
+    const auto& [keeper, report] = one->second;
+    self->send(keeper, state.course->directive_for(report, self->clock().now()));
   }
 }
 
@@ -70,7 +64,7 @@ void begin(controller_pointer self, begin_reign next,
            const std::function<void(const caf::expected<reign>&)>& then) {
   const auto broker = next.next.reign.broker;
   const auto pins = [&](const controller_state::promotion& one) {
-    return one.pins && one.wish.broker == broker && one.wish.member == next.next.reign.master;
+    return one.wish.pins && one.wish.broker == broker && one.wish.member == next.next.reign.master;
   };
   next.next.is_pinned =
     is_balancing(self->state) && std::ranges::any_of(self->state.promotions, pins);
@@ -145,30 +139,25 @@ bool has_room(const controller_state& state, const report_member& report) {
          || state.members.contains({report.broker, report.member});
 }
 
-void note_member(controller_pointer self, const report_member& report, bool takes_directives) {
+void note_member(controller_pointer self, const report_member& report) {
   const auto sender = self->current_sender();
   if (!sender) return;
   auto& known = self->state.members[{report.broker, report.member}];
   known.report = report;
-  known.takes_directives = takes_directives;
-  auto keeper = caf::actor_cast<duty_keeper_handle>(sender);
+  auto keeper = caf::actor_cast<replica_handle>(sender);
   if (known.keeper == keeper) return;
   if (known.keeper) self->demonitor(known.keeper.address());
   self->monitor(keeper);
   known.keeper = std::move(keeper);
 }
 
-/// `whole` is `report`, or a `report_replica` that contains it.
-template <class Response, class Report>
-caf::result<Response> hear(controller_pointer self, const report_member& report,
-                           const Report& whole) {
-  constexpr bool takes_directives = std::is_same_v<Response, replica_directive>;
+caf::result<replica_directive> hear(controller_pointer self, const report_replica& whole) {
+  const auto& report = whole.member;
   auto& state = self->state;
   look_after(self);
   tell_generation(self, report);
   state.tally.hear(report, self->clock().now());
-  if constexpr (takes_directives)
-    if (!whole.gets_responses) state.tally.forget(report.broker, report.member);
+  if (!whole.gets_responses) state.tally.forget(report.broker, report.member);
   if (state.led_term == 0) return not_leading(state);
   if (!has_room(state, report))
     return make_error(errc::invalid_parameter,
@@ -178,16 +167,14 @@ caf::result<Response> hear(controller_pointer self, const report_member& report,
     return make_error(errc::broker_name_taken, "replica " + std::to_string(report.member) + " of "
                                                  + report.broker.value + " already runs at "
                                                  + *rival + "; give this one another brokerId");
-  note_member(self, report, takes_directives);
+  note_member(self, report);
   state.course->hear(whole, self->clock().now());
-  auto promise = self->make_response_promise<Response>();
+  auto promise = self->make_response_promise<replica_directive>();
   state.node->prove([=](bool leads) mutable {
     if (!leads || self->state.next)
       promise.deliver(not_leading(self->state));
-    else if constexpr (takes_directives)
-      promise.deliver(self->state.course->directive_for(report, self->clock().now()));
     else
-      promise.deliver(self->state.course->answer(report, self->clock().now()));
+      promise.deliver(self->state.course->directive_for(report, self->clock().now()));
   });
   begin_due_reigns(self);
   record_replicas(self, report.broker);
@@ -208,13 +195,12 @@ void lose(controller_pointer self, const caf::actor_addr& who) {
   begin_due_reigns(self);
 }
 
-caf::result<reign> change(controller_pointer self, const change_replica_set& request) {
-  const auto& wish = request.change;
+caf::result<reign> change(controller_pointer self, const change_in_sync& wish) {
   look_after(self);
   if (self->state.led_term == 0) return not_leading(self->state);
   auto promise = self->make_response_promise<reign>();
   self->state.node->propose(
-    write_command(request), [=](agreement how, const std::string& result) mutable {
+    write_command(wish), [=](agreement how, const std::string& result) mutable {
       if (how != agreement::reached) {
         promise.deliver(not_leading(self->state));
       } else if (!reign_register::was_done(result)) {
@@ -263,13 +249,13 @@ caf::result<reign> replace(controller_pointer self, const resign& wish) {
   return promise;
 }
 
-caf::result<reign> promote(controller_pointer self, const promote_member& wish, bool pins) {
+caf::result<reign> promote(controller_pointer self, const promote_member& wish) {
   audit::native_change(self->system(), self->current_sender(), change_text(wish));
   auto& state = self->state;
   look_after(self);
   if (auto refused = refusal(state, wish.broker, wish.member)) return std::move(*refused);
   const auto& now = state.agreed.find(wish.broker)->reign;
-  if (now.master == wish.member) return pins ? pin(self, now) : caf::result<reign>{now};
+  if (now.master == wish.member) return wish.pins ? pin(self, now) : caf::result<reign>{now};
   const auto master = state.members.find({wish.broker, now.master});
   if (master == state.members.end())
     return make_error(errc::broker_not_exist,
@@ -277,8 +263,7 @@ caf::result<reign> promote(controller_pointer self, const promote_member& wish, 
                         + " cannot be reached; the controllers replace it automatically if enough "
                           "in-sync replicas run. If they do not, run cafmq doctor");
   auto promise = self->make_response_promise<reign>();
-  state.promotions.push_back(
-    {wish, now.epoch, self->clock().now() + promotion_limit, promise, pins});
+  state.promotions.push_back({wish, now.epoch, self->clock().now() + promotion_limit, promise});
   state.balance.schedule.note_promotion(wish.broker, self->clock().now());
   self->send(master->second.keeper, hand_over{now.epoch, wish.member});
   return promise;
@@ -296,7 +281,7 @@ caf::result<reign> force(controller_pointer self, const force_master& wish) {
             wish.broker);
   const auto* former = state.agreed.find(wish.broker);
   auto promise = self->make_response_promise<reign>();
-  state.promotions.push_back({{wish.broker, wish.member},
+  state.promotions.push_back({{wish.broker, wish.member, false},
                               former == nullptr ? 0 : former->reign.epoch,
                               now + 2 * state.config.master_lease + promotion_limit,
                               promise});
@@ -424,19 +409,10 @@ controller_actor(controller_pointer self, const controller_config& config, contr
   });
   start(self);
   return {
-    [=](const report_member& report) { return hear<member_told>(self, report, report); },
-    [=](const report_replica& report) {
-      return hear<replica_directive>(self, report.member, report);
-    },
-    [=](const change_in_sync& wish) {
-      return change(self, {wish, 0});
-    },
-    [=](const change_replica_set& request) { return change(self, request); },
+    [=](const report_replica& report) { return hear(self, report); },
+    [=](const change_in_sync& wish) { return change(self, wish); },
     [=](const list_replicas&) { return list(self); },
-    [=](const promote_member& wish) { return promote(self, wish, true); },
-    [=](const switch_master& request) {
-      return promote(self, {request.broker, request.successor}, false);
-    },
+    [=](const promote_member& wish) { return promote(self, wish); },
     [=](const force_master& wish) { return force(self, wish); },
     [=](const resign& wish) { return replace(self, wish); },
     [=](const controller_packet& packet) {
@@ -471,10 +447,8 @@ controller_handle spawn_controller(caf::actor_system& system, placement where,
                                    const controller_config& config, controller_parts parts) {
   auto* home = parts.home;
   if (where == placement::own_thread && home == nullptr)
-    return caf::actor_cast<controller_handle>(
-      system.spawn<caf::detached>(controlling::controller_actor, config, std::move(parts)));
-  return caf::actor_cast<controller_handle>(
-    spawn_in(home, system, controlling::controller_actor, config, std::move(parts)));
+    return system.spawn<caf::detached>(controlling::controller_actor, config, std::move(parts));
+  return spawn_in(home, system, controlling::controller_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

@@ -3,7 +3,7 @@
 #include "actors/broker/store/store_directory.hpp"
 #include "actors/support/ports.hpp"
 #include "config/controller_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor_system;

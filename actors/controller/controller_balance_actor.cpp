@@ -34,9 +34,8 @@ void observe_replicas(controller_state& state, time_point now) {
       const auto member = state.members.find({broker, one.id});
       if (!one.is_running || member == state.members.end()) continue;
       replica.process = member->second.report.life;
-      // Replicas before release 1.3 report no faults.
-      replica.is_healthy = one.obeys_fences && one.fault == replica_fault::none
-                           && reign_course::is_intact(agreed, member->second.report);
+      replica.is_healthy =
+        one.fault == replica_fault::none && reign_course::is_intact(agreed, member->second.report);
     }
   }
   state.balance.schedule.observe(std::move(cluster), now);

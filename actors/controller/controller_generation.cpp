@@ -10,7 +10,6 @@ namespace {
 
 // Commands of the register and Raft messages begin with smaller numbers.
 constexpr std::uint64_t generation_mark = 100;
-constexpr std::uint64_t packet_mark = 101;
 
 } // namespace
 
@@ -66,21 +65,6 @@ std::optional<controller_generation> read_generation(std::string_view bytes) {
   result.first_leader = in.signed_number();
   result.table = in.text();
   return in.is_done() ? std::optional{std::move(result)} : std::nullopt;
-}
-
-std::string write_packet(const generation_packet& packet) {
-  if (packet.generation == 0 && !packet.letter.empty()) return packet.letter;
-  field_writer out;
-  out.add(packet_mark);
-  out.add(packet.generation);
-  out.add(packet.letter);
-  return out.take();
-}
-
-generation_packet read_packet(std::string_view bytes) {
-  field_reader in{bytes};
-  if (in.number() != packet_mark) return {0, std::string{bytes}};
-  return {in.number(), in.text()};
 }
 
 std::string plan_generation(const controller_generation& now, std::int64_t leader,

@@ -39,16 +39,6 @@ std::string write_generation(const controller_generation& generation);
 /// nullopt: the bytes are something else.
 std::optional<controller_generation> read_generation(std::string_view bytes);
 
-/// A Raft message of one generation. Without one it only says in which the sender is.
-struct generation_packet {
-  std::uint64_t generation = 0;
-  std::string letter;
-};
-
-/// A Raft message of generation 0 stays as it is, which earlier releases understand.
-std::string write_packet(const generation_packet& packet);
-generation_packet read_packet(std::string_view bytes);
-
 /// Plans the generation after `now`. `found`: what the controller at each wanted address says.
 /// Returns what is wrong as a sentence; empty: `next` is set.
 std::string plan_generation(const controller_generation& now, std::int64_t leader,

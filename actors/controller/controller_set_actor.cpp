@@ -15,8 +15,6 @@ namespace cafmq::controlling {
 
 namespace {
 
-using set_listener = typed_handle<void(controllers_changed)>;
-
 constexpr const char* generation_file = "generation";
 constexpr std::chrono::milliseconds redial_interval{200};
 constexpr std::chrono::seconds inquiry_limit{2};
@@ -27,9 +25,14 @@ std::chrono::milliseconds raft_now(controller_pointer self) {
     self->clock().now().time_since_epoch());
 }
 
-void send_bytes(controller_pointer self, const controller_handle& to, const std::string& bytes) {
-  self->send(to, controller_packet{self->state.config.controller_id,
-                                   byte_block{{bytes.begin(), bytes.end()}}});
+void send_packet(controller_pointer self, const controller_handle& to, controller_packet packet) {
+  packet.from = self->state.config.controller_id;
+  packet.generation = self->state.generation.number;
+  self->send(to, std::move(packet));
+}
+
+controller_packet announcement_of(const controller_generation& generation) {
+  return {.announcement = write_generation(generation)};
 }
 
 void link_peer(controller_pointer self, const std::string& address,
@@ -55,10 +58,10 @@ void dial(controller_pointer self, const std::string& address) {
       [=](const caf::error&) { self->state.peers[address].is_dialed = false; });
 }
 
-/// Without a link the bytes are lost, as on any network.
-void post(controller_pointer self, const std::string& address, const std::string& bytes) {
+/// Without a link the packet is lost, as on any network.
+void post(controller_pointer self, const std::string& address, controller_packet packet) {
   if (const auto& handle = self->state.peers[address].handle)
-    return send_bytes(self, handle, bytes);
+    return send_packet(self, handle, std::move(packet));
   dial(self, address);
 }
 
@@ -68,7 +71,7 @@ void announce_generation(controller_pointer self) {
   for (const auto& one : state.generation.members)
     if (one.id != state.config.controller_id
         && state.peers[one.address].generation < state.generation.number)
-      post(self, one.address, write_generation(state.generation));
+      post(self, one.address, announcement_of(state.generation));
 }
 
 /// Followers exchange nothing, and without a link they would lose the first round of an election.
@@ -80,7 +83,7 @@ void keep_links(controller_pointer self) {
 }
 
 void post_tally(controller_pointer self, const std::string& address, std::uint64_t count) {
-  post(self, address, write_packet({self->state.generation.number, write_tally(count)}));
+  post(self, address, {.tally = count});
 }
 
 void compare_tallies(controller_pointer self) {
@@ -154,7 +157,7 @@ caf::error start_node(controller_pointer self) {
     const auto& now = self->state.generation;
     // Nobody may get a snapshot from after the last command, which it does not contain.
     if (!self->state.next)
-      post(self, now.members[to - 1].address, write_packet({now.number, std::move(letter)}));
+      post(self, now.members[to - 1].address, {.raft_message = std::move(letter)});
   };
   state.node.emplace(
     raft_settings{place, generation.members.size(), state.config.election_timeout,
@@ -292,7 +295,7 @@ void begin_next_generation(controller_pointer self) {
   log::info("controllers-changed", "the controllers are now ",
             to_text(config_value{state.generation.addresses()}));
   for (const auto& [key, one] : std::exchange(state.members, {}))
-    self->send(caf::actor_cast<set_listener>(one.keeper), event_for_brokers(state.generation));
+    self->send(one.keeper, event_for_brokers(state.generation));
   state.told.clear();
   if (state.led_term != 0) state.led_term = UINT64_MAX; // no term of the new log
   announce_generation(self);
@@ -316,28 +319,25 @@ void take_packet(controller_pointer self, const controller_packet& packet) {
   if (state.next) look_after(self);
   if (state.failure) return;
   const auto sender = caf::actor_cast<controller_handle>(self->current_sender());
-  const auto announced = read_generation(packet.payload.view());
-  const auto read =
-    announced ? generation_packet{announced->number, {}} : read_packet(packet.payload.view());
+  const auto announced = read_generation(packet.announcement);
   if (announced && announced->number > state.generation.number) {
     store_next(state, *announced);
     look_after(self);
     if (state.failure) return;
   }
   const auto& now = state.generation;
-  if (sender && read.generation < now.number)
-    return send_bytes(self, sender, write_generation(now));
-  if (sender && (announced || read.generation > now.number))
-    send_bytes(self, sender, write_packet({now.number, {}}));
+  if (sender && packet.generation < now.number)
+    return send_packet(self, sender, announcement_of(now));
+  if (sender && (announced || packet.generation > now.number)) send_packet(self, sender, {});
   const auto place = now.place_of(packet.from);
-  if (read.generation != now.number || place == 0) return;
+  if (packet.generation != now.number || place == 0) return;
   if (const auto& address = now.members[place - 1].address; sender && now.number > 0) {
     link_peer(self, address, sender); // a new set has no time to dial
     state.peers[address].generation = now.number;
   }
-  if (!state.node || read.letter.empty()) return;
-  if (const auto count = read_tally(read.letter)) return take_tally(self, place, *count);
-  state.node->receive(place, read.letter, raft_now(self));
+  if (!state.node) return;
+  if (packet.tally) return take_tally(self, place, *packet.tally);
+  if (!packet.raft_message.empty()) state.node->receive(place, packet.raft_message, raft_now(self));
 }
 
 void lose_peer(controller_state& state, const caf::actor_addr& who) {
@@ -351,7 +351,7 @@ void lose_peer(controller_state& state, const caf::actor_addr& who) {
 void tell_generation(controller_pointer self, const report_member& report) {
   constexpr std::chrono::seconds told_again_after{2};
   auto& state = self->state;
-  const auto keeper = caf::actor_cast<set_listener>(self->current_sender());
+  const auto keeper = caf::actor_cast<replica_handle>(self->current_sender());
   if (state.generation.number == 0 || !keeper) return;
   if (const auto now = self->clock().now(); now - state.told_since >= told_again_after) {
     state.told.clear();
@@ -392,8 +392,7 @@ caf::result<controller_set> change_set(controller_pointer self,
                                + "); start it with this release, or leave it out"));
     };
     const auto inquire = [=](const controller_link& link) {
-      make_request(self, caf::actor_cast<controller_set_handle>(link.handle), inquiry_limit,
-                   get_controller_set{})
+      make_request(self, link.handle, inquiry_limit, get_controller_set{})
         .then(
           [=](const controller_set& told) {
             (*found)[i] = told;

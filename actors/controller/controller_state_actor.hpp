@@ -15,7 +15,6 @@
 #include "actors/controller/reign_course.hpp"
 #include "actors/controller/report_tally.hpp"
 #include "messages/admin/promotion.hpp"
-#include "messages/handles/replication.hpp"
 
 // The inside of a controller. controller_actor.cpp elects masters, and controller_set_actor.cpp
 // talks to the other controllers and changes their set. controller_balance_actor.cpp spreads the
@@ -23,7 +22,10 @@
 
 namespace cafmq::controlling {
 
-using controller_inbox = extended_handle<whole_controller_handle, void(controller_tick)>;
+/// The controller's reminder to itself.
+struct controller_tick {};
+
+using controller_inbox = extended_handle<controller_handle, void(controller_tick)>;
 using time_point = caf::actor_clock::time_point;
 
 struct controller_state {
@@ -36,16 +38,14 @@ struct controller_state {
     std::uint64_t generation = 0; ///< that it was heard in over this link
   };
   struct member {
-    duty_keeper_handle keeper;
-    report_member report{};        ///< its last one
-    bool takes_directives = false; ///< false: it runs an earlier release
+    replica_handle keeper;
+    report_member report{}; ///< its last one
   };
   struct promotion {
     promote_member wish;
     std::int64_t former_epoch = 0;
     time_point deadline;
     caf::typed_response_promise<reign> promise;
-    bool pins = true; ///< an operator has chosen the replica
   };
   struct balancing {
     balance_schedule schedule;
@@ -113,3 +113,5 @@ controller_set describe_set(const controller_state& state);
 caf::result<controller_set> change_set(controller_pointer self, const change_controllers& wish);
 
 } // namespace cafmq::controlling
+
+CAFMQ_LOCAL_MESSAGE(cafmq::controlling::controller_tick)

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/rules/force_command.hpp"
 #include "messages/codec/metadata_json.hpp"
 
 namespace cafmq {
@@ -85,21 +86,15 @@ void reign_course::set_wall_time(wall_time_ms now) {
   used_epochs_ = std::max<std::int64_t>(0, (now - start_of_2024) / 1'000);
 }
 
-void reign_course::hear(const report_replica& report, time_point now) {
-  hear(member_state{report.member, now, now, report.standing, report.condition}, now);
-}
-
-void reign_course::hear(const report_member& report, time_point now) {
-  hear(member_state{report, now, now, standing_of(report), std::nullopt}, now);
-}
-
-void reign_course::hear(member_state one, time_point now) {
-  const auto report = one.report;
-  const auto newest = one.condition ? one.condition->newest_epoch : 0;
-  if (std::max({report.epoch, report.last_epoch.number, newest}) >= master_epoch_max) return;
+void reign_course::hear(const report_replica& whole, time_point now) {
+  const auto& report = whole.member;
+  if (std::max({report.epoch, report.last_epoch.number, whole.condition.newest_epoch})
+      >= master_epoch_max)
+    return;
+  member_state one{report, now, now, whole.standing, whole.condition};
   auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
   compare_reach(one, name, now);
-  const auto condition = one.condition.value_or(replica_condition{});
+  const auto condition = one.condition;
   const auto known = name.members.find(report.member);
   if (known != name.members.end() && known->second.report.life == report.life)
     one.since = known->second.since;
@@ -107,8 +102,8 @@ void reign_course::hear(member_state one, time_point now) {
   // only the time for the probes.
   const auto noticed = now - began_ < rules_.lease / 2 ? now - rules_.lease / 4 : now;
   // When a replica or a link returns, the master gets the time to notice it, too.
-  if (name.faulty_since && known != name.members.end() && known->second.condition
-      && !std::ranges::includes(known->second.condition->reachable, condition.reachable))
+  if (name.faulty_since && known != name.members.end()
+      && !std::ranges::includes(known->second.condition.reachable, condition.reachable))
     name.faulty_since = std::max(*name.faulty_since, noticed);
   name.members.insert_or_assign(report.member, std::move(one));
   const auto* agreed = agreed_.find(report.broker);
@@ -194,9 +189,9 @@ const reign_course::member_state* reign_course::best(const registered_reign* in_
 bool reign_course::is_unrelated(const member_state& one) const {
   const auto& broker = one.report.broker;
   const auto* agreed = agreed_.find(broker);
-  if (agreed == nullptr || has_its_disk(*agreed, one.report) || !one.condition) return false;
+  if (agreed == nullptr || has_its_disk(*agreed, one.report)) return false;
   const auto recorded = agreed_.replicas_of(broker).log_id;
-  return !recorded.empty() && !one.condition->log_id.empty() && one.condition->log_id != recorded;
+  return !recorded.empty() && !one.condition.log_id.empty() && one.condition.log_id != recorded;
 }
 
 const reign_course::member_state* reign_course::longest_related(const name_state& name,
@@ -296,8 +291,8 @@ begin_reign reign_course::reign_of(const member_state& master, const registered_
   auto epoch = former != nullptr ? result.former_epoch : used_epochs_;
   // D30: a log takes the master epoch as its own only if it lists no later one.
   for (const auto& [id, one] : name.members)
-    epoch = std::max({epoch, one.report.epoch, one.report.last_epoch.number,
-                      one.condition ? one.condition->newest_epoch : 0});
+    epoch =
+      std::max({epoch, one.report.epoch, one.report.last_epoch.number, one.condition.newest_epoch});
   next.reign.in_sync = {next.reign.master};
   next.copy_ids = {master.report.copy_id};
   if (former != nullptr && former->quorum == 0 && former->waits_for_copies) {

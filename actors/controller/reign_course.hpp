@@ -12,7 +12,6 @@
 
 #include "actors/controller/reign_register.hpp"
 #include "actors/rules/quorum.hpp"
-#include "actors/rules/replica_standing.hpp"
 #include "messages/metadata_log.hpp"
 
 namespace cafmq {
@@ -48,14 +47,10 @@ public:
   /// The address of a running in-sync replica whose id another process reports with another store.
   std::optional<std::string> rival_of(const report_member& report, time_point now) const;
   void hear(const report_replica& report, time_point now);
-  /// From a replica of an earlier release.
-  void hear(const report_member& report, time_point now);
   /// The member's process has ended, or the connection to it.
   void lose(const broker_name& broker, std::int64_t member);
   /// What a member that has reported is told, once it is proved that this controller leads.
   replica_directive directive_for(const report_member& report, time_point now) const;
-  /// The same for a replica of an earlier release.
-  member_told answer(const report_member& report, time_point now) const;
   /// The broker names whose replicas should get their directives at once.
   std::set<broker_name> take_changed();
   /// Those that are recorded or have reported, sorted by id.
@@ -100,7 +95,7 @@ private:
     time_point heard;
     time_point since; ///< heard first in this life
     replica_standing standing;
-    std::optional<replica_condition> condition; ///< nullopt: it runs an earlier release
+    replica_condition condition;
     bool is_lost = false;
     std::optional<time_point> outreached_since{}; ///< as in `is_outreached`
 
@@ -135,7 +130,6 @@ private:
   /// stays in force only then.
   enum class has_all : std::uint8_t { perhaps, certainly };
 
-  void hear(member_state one, time_point now);
   /// The epoch floor of a site generation that has had no master yet; 0: there is none.
   static std::int64_t new_generation(const registered_reign* former, const name_state& name);
   std::optional<begin_reign> generation_epoch(const registered_reign* former, name_state& name,

@@ -9,8 +9,6 @@
 
 #include "messages/admin/controller_set.hpp"
 #include "messages/controlling.hpp"
-#include "messages/operations.hpp"
-#include "messages/replica_state.hpp"
 
 namespace cafmq {
 
@@ -33,6 +31,7 @@ struct registered_reign {
 
   bool operator==(const registered_reign&) const = default;
 };
+CAFMQ_WIRE(registered_reign)
 
 /// The replicas of a broker name, running or not, and which log they replicate. As a command it
 /// replaces the earlier record, and changes no epoch or revision.
@@ -43,6 +42,7 @@ struct replica_record {
 
   bool operator==(const replica_record&) const = default;
 };
+CAFMQ_WIRE(replica_record)
 
 // The commands. Each says on what it counts: when that has changed meanwhile, it changes nothing.
 
@@ -54,15 +54,24 @@ struct begin_reign {
 
   bool operator==(const begin_reign&) const = default;
 };
+CAFMQ_WIRE(begin_reign)
 
 /// Sets `is_pinned`, if the reign still has this epoch.
 struct pin_master {
   broker_name broker;
   std::int64_t epoch = 0;
 };
+CAFMQ_WIRE(pin_master)
 
-using reign_command = std::variant<begin_reign, change_in_sync, forget_reign, replica_record,
-                                   change_replica_set, pin_master>;
+using reign_command =
+  std::variant<begin_reign, change_in_sync, forget_reign, replica_record, pin_master>;
+
+/// A snapshot of the register.
+struct register_image {
+  std::map<broker_name, registered_reign> masters;
+  std::map<broker_name, replica_record> replicas;
+};
+CAFMQ_WIRE(register_image)
 
 std::string write_command(const reign_command& command);
 
@@ -86,7 +95,10 @@ public:
 
 private:
   bool carry_out(begin_reign command);
-  bool carry_out(change_in_sync command, std::int32_t quorum);
+  bool carry_out(change_in_sync command);
+  bool carry_out(const forget_reign& command);
+  bool carry_out(const replica_record& command);
+  bool carry_out(const pin_master& command);
 
   std::map<broker_name, registered_reign> reigns_;
   std::map<broker_name, replica_record> replicas_; ///< only of names in `reigns_`

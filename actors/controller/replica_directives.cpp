@@ -21,8 +21,7 @@ std::vector<known_replica> reign_course::replicas(const broker_name& broker, tim
     all[id] = {id, address};
   if (const auto name = names_.find(broker); name != names_.end())
     for (const auto& [id, one] : name->second.members)
-      all[id] = {id, one.report.address, lives(one, now), one.condition.has_value(),
-                 one.condition ? one.condition->fault : replica_fault::none};
+      all[id] = {id, one.report.address, lives(one, now), one.condition.fault};
   std::vector<known_replica> result;
   result.reserve(all.size());
   for (auto& [id, one] : all)
@@ -76,10 +75,6 @@ replica_directive reign_course::directive_for(const report_member& report, time_
   return result;
 }
 
-member_told reign_course::answer(const report_member& report, time_point now) const {
-  return as_member_told(directive_for(report, now), report.member);
-}
-
 std::set<broker_name> reign_course::take_changed() { return std::exchange(changed_, {}); }
 
 std::optional<replica_record> reign_course::due_record(const broker_name& broker, time_point now) {
@@ -92,8 +87,8 @@ std::optional<replica_record> reign_course::due_record(const broker_name& broker
     if (record.addresses.size() < recorded_replicas_max || record.addresses.contains(id))
       record.addresses[id] = one.report.address;
   const auto* master = running_master(*agreed, name->second, now);
-  if (master != nullptr && master->condition && !master->condition->log_id.empty())
-    record.log_id = master->condition->log_id;
+  if (master != nullptr && !master->condition.log_id.empty())
+    record.log_id = master->condition.log_id;
   const bool is_due = std::exchange(name->second.needs_record, false) || record != recorded;
   return is_due ? std::optional{record} : std::nullopt;
 }

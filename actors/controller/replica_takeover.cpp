@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "actors/controller/reign_course.hpp"
+#include "actors/rules/force_command.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
@@ -173,7 +174,7 @@ std::int64_t reign_course::new_generation(const registered_reign* former, const 
   std::int64_t reported = 0, used = former == nullptr ? 0 : former->reign.epoch;
   for (const auto& [id, one] : name.members) {
     reported = std::max(reported, one.report.epoch);
-    if (one.condition) used = std::max(used, one.condition->newest_epoch);
+    used = std::max(used, one.condition.newest_epoch);
   }
   return reported > used && reported == epoch_floor(generation_of(reported)) ? reported : 0;
 }

@@ -30,17 +30,17 @@ bool reign_course::misses_master(time_point now) const {
 
 /// Replicas report at different moments, so one report may only be newer than the others.
 void reign_course::compare_reach(member_state& one, const name_state& name, time_point now) const {
-  if (!one.condition || std::ranges::none_of(name.members, [&](const auto& other) {
+  if (std::ranges::none_of(name.members, [&](const auto& other) {
         return other.first != one.report.member && lives(other.second, now)
-               && other.second.condition && is_outreached(*one.condition, *other.second.condition);
+               && is_outreached(one.condition, other.second.condition);
       }))
     return;
   const auto known = name.members.find(one.report.member);
   one.outreached_since =
     known == name.members.end() ? now : known->second.outreached_since.value_or(now);
   if (now - *one.outreached_since >= rules_.lease / 5
-      && severity_of(one.condition->fault) < severity_of(replica_fault::unreachable))
-    one.condition->fault = replica_fault::unreachable;
+      && severity_of(one.condition.fault) < severity_of(replica_fault::unreachable))
+    one.condition.fault = replica_fault::unreachable;
 }
 
 /// The process that leads does not vote, because it could go on acknowledging.
@@ -49,9 +49,9 @@ std::vector<vote> reign_course::voters(const registered_reign& agreed, const nam
   std::vector<vote> result;
   for (const auto& [id, one] : name.members) {
     const bool leads = id == agreed.reign.master && one.report.life == agreed.master_life;
-    if (!leads && lives(one, now) && one.condition && !one.standing.is_restored
-        && one.condition->fault != replica_fault::stalled_disk && is_intact(agreed, one.report))
-      result.push_back({id, one.condition->tip});
+    if (!leads && lives(one, now) && !one.standing.is_restored
+        && one.condition.fault != replica_fault::stalled_disk && is_intact(agreed, one.report))
+      result.push_back({id, one.condition.tip});
   }
   return result;
 }
@@ -73,7 +73,7 @@ std::vector<std::int64_t> reign_course::count_votes(const registered_reign& agre
   open_fence(agreed, name, now);
   auto votes = voters(agreed, name, now);
   std::erase_if(votes, [&](const vote& one) {
-    return name.members.at(one.member).condition->fence != name.fence;
+    return name.members.at(one.member).condition.fence != name.fence;
   });
   auto winners = electable(set_of(agreed), votes);
   assert(winners.empty()
@@ -85,7 +85,7 @@ std::vector<std::int64_t> reign_course::count_votes(const registered_reign& agre
 const reign_course::member_state* reign_course::fittest(const std::vector<std::int64_t>& ids,
                                                         const name_state& name) {
   const auto rank = [](const member_state& one) {
-    return std::tuple{-severity_of(one.condition->fault), one.condition->tip, one.report.log_end};
+    return std::tuple{-severity_of(one.condition.fault), one.condition.tip, one.report.log_end};
   };
   const member_state* result = nullptr;
   for (const auto id : ids)
@@ -102,14 +102,14 @@ std::vector<std::int64_t> reign_course::replacements(const registered_reign& agr
     return {};
   std::map<std::int64_t, replica_condition> running;
   for (const auto& [id, one] : name.members)
-    if (lives(one, now) && one.condition) running.emplace(id, *one.condition);
+    if (lives(one, now)) running.emplace(id, one.condition);
   const auto votes = voters(agreed, name, now);
   auto complete = electable(set_of(agreed), votes);
   // A lone voter that has restarted may have an old copy of its store.
   if (election_quorum(set_of(agreed)) == 1)
     std::erase_if(complete, [&](std::int64_t id) {
       const auto& one = name.members.at(id);
-      return !one.standing.is_verified && one.condition->tip < master->condition->tip;
+      return !one.standing.is_verified && one.condition.tip < master->condition.tip;
     });
   auto result = better_masters(agreed.reign.master, running);
   std::erase_if(result, [&](std::int64_t id) { return std::ranges::count(complete, id) == 0; });

@@ -2,14 +2,12 @@
 
 #include <algorithm>
 
-#include "actors/controller/raft/raft_codec.hpp"
 #include "actors/controller/reign_course.hpp"
 
 namespace cafmq {
 
 namespace {
 
-constexpr std::uint64_t tally_mark = 0x7461'6C6C'79; // no kind of Raft message
 /// As many as a leader serves.
 constexpr std::size_t heard_max = 10'000;
 
@@ -30,20 +28,6 @@ std::uint64_t report_tally::count(const reign_register& agreed, bool as_leader,
     sum += registered != nullptr && reign_course::is_intact(*registered, last.report) ? 2 : 1;
   }
   return sum;
-}
-
-std::string write_tally(std::uint64_t count) {
-  field_writer out;
-  out.add(tally_mark);
-  out.add(count);
-  return out.take();
-}
-
-std::optional<std::uint64_t> read_tally(std::string_view bytes) {
-  field_reader in{bytes};
-  if (in.number() != tally_mark) return std::nullopt;
-  const auto count = in.number();
-  return in.is_done() ? std::optional{count} : std::nullopt;
 }
 
 } // namespace cafmq

@@ -37,9 +37,4 @@ private:
   std::map<std::pair<broker_name, std::int64_t>, last_report> heard_;
 };
 
-/// A count as it travels between controllers. Earlier releases ignore it as an unknown message.
-std::string write_tally(std::uint64_t count);
-/// nullopt: the bytes are something else.
-std::optional<std::uint64_t> read_tally(std::string_view bytes);
-
 } // namespace cafmq

@@ -2,7 +2,6 @@
 
 #include <caf/error.hpp>
 
-#include "messages/admin.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/topic.hpp"
 

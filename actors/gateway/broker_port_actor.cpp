@@ -16,13 +16,14 @@
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
-#include "messages/admin/topic_recall.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag_snapshot.hpp"
+#include "messages/local_decisions.hpp"
+#include "messages/local_group_update.hpp"
 #include "messages/names.hpp"
 #include "messages/operations.hpp"
 #include "messages/transaction_checks.hpp"
@@ -30,20 +31,30 @@
 namespace cafmq::gateway {
 
 broker_port::broker_port(caf::scheduled_actor* session, broker_handle broker,
-                         const session_facts& facts, controller_access controllers)
+                         const session_facts& facts)
     : session_(session), broker_(std::move(broker)), cluster_(facts.cluster), name_{facts.broker},
       client_address_(address_of_client(facts.client_address, facts.client_host)),
-      client_port_(facts.client_port), controllers_(std::move(controllers)) {}
+      client_port_(facts.client_port) {}
+
+broker_port::broker_port(caf::scheduled_actor* session, const gateway_host_handle& broker,
+                         const session_facts& facts, controller_access controllers)
+    : broker_port(session, broker_handle{broker}, facts) {
+  host_ = broker;
+  controllers_ = std::move(controllers);
+}
 
 void broker_port::log_refusal(std::string_view user, const caf::error& why) const {
   audit::refusal(session_->clock().now(), origin_of(user), why);
 }
 
-void broker_port::restrict_to_own_topics(const principal& who, end_transactions& message) const {
-  if (who.is_unrestricted()) return;
-  message.is_permitted = [who, cluster = cluster_](const topic_name& topic) {
-    return !gateway::authorize(who, cluster, decide_transaction{topic});
-  };
+/// A proxy has checked the topics before it sends decisions to another process.
+pending_response<transactions_ended> broker_port::decide(const principal& who,
+                                                         end_transactions decisions) const {
+  if (who.is_unrestricted() || !host_) return forward(std::move(decisions));
+  return forward(
+    local_decisions{std::move(decisions), [who, cluster = cluster_](const topic_name& topic) {
+                      return !gateway::authorize(who, cluster, decide_transaction{topic});
+                    }});
 }
 
 void broker_port::view(const principal& who, view_message wanted,
@@ -71,25 +82,24 @@ void broker_port::query(const principal& who, query_messages wanted,
 void broker_port::ask_keeper(const principal& who, access_request message,
                              const on_reply<access_answer>& done, const on_error& failed) const {
   if (!is_for_clients(message)) {
-    const auto why = make_error(errc::no_permission, "only brokers may send this request");
+    const auto why =
+      make_error(errc::no_permission, "this is not a request about users or policies");
     log_refusal(who.name(), why);
     return failed(why);
   }
-  set_caller(message, {origin_of(who.name()), who.is_super()});
+  message.caller = {std::string{who.name()}, client_address_.text(), client_port_, who.is_super()};
   forward(std::move(message)).then(done, failed);
 }
 
-pending_response<message_recalled> broker_port::forward(recall_message message) const {
-  if (has(capability::topic_recall))
-    return forward(recall_in_topic{message.unique_key, message.topic, message.due});
-  return make_request(session_, broker_, caf::infinite, std::move(message));
+pending_response<send_receipt> broker_port::forward(local_send batch) const {
+  if (host_) return make_request(session_, host_, caf::infinite, std::move(batch));
+  return forward(static_cast<local_send&&>(batch));
 }
 
 void broker_port::announce(const principal& who, const client_id& client,
                            const client_software& software) const {
-  if (software != client_software{} && takes_announcements(capabilities_)
-      && permits(who, join_producer_group{}))
-    caf::anon_send(broker_, announcement_of(client, software));
+  if (software != client_software{} && permits(who, join_producer_group{}))
+    caf::anon_send(broker_, announce_client{client, software});
 }
 
 void broker_port::join_producers(const principal& who, const join_producer_group& member,
@@ -100,9 +110,7 @@ void broker_port::join_producers(const principal& who, const join_producer_group
   auto may_decide = [who, users = std::move(users), cluster = cluster_](const topic_name& topic) {
     return !gateway::authorize(who.renewed(users->rules()), cluster, decide_transaction{topic});
   };
-  make_request(session_, caf::actor_cast<typed_handle<group_joined(join_as_user)>>(broker_),
-               caf::infinite, join_as_user{member, std::move(may_decide)})
-    .then(done, failed);
+  forward(join_as_user{member, std::move(may_decide)}).then(done, failed);
 }
 
 void broker_port::connect(const std::string& controller, const on_reply<controller_link>& done,
@@ -119,7 +127,8 @@ void broker_port::connect(const std::string& controller, const on_reply<controll
 void broker_port::read_or_update(const principal& who, const update_group& wanted,
                                  const on_reply<group_updated>& done,
                                  const on_error& failed) const {
-  if (wanted.retry_times_max >= 0 || wanted.consume_enable >= 0)
+  if (wanted.retry_times_max >= 0 || wanted.consume_enable >= 0 || wanted.consume_orderly >= 0
+      || !wanted.attributes.empty())
     return request(who, wanted, done, failed);
   const auto read = [=, this](const group_description& found) {
     if (!found.summary.consumers) return request(who, wanted, done, failed);
@@ -156,32 +165,31 @@ void broker_port::read_settings(const principal& who, const group_name& group,
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
   const auto use = [=, this, done = std::move(done)](const group_settings_table& known) {
     if (!known.groups.empty()) return done({known.groups.begin()->second});
-    forward(update_group{.group = group, .is_implicit = true}).then(done, failed);
+    forward(local_group_update{{group}, {}, {}, true}).then(done, failed);
   };
-  ask_host(get_group_settings{group}).then(use, std::move(failed));
+  forward(get_group_settings{group}).then(use, std::move(failed));
 }
 
 void broker_port::consumer_settings(const principal& who, const group_name& group,
                                     const on_reply<group_settings>& done,
                                     const on_error& failed) const {
   if (auto refused = authorize(who, describe_group{group})) return failed(refused);
-  ask_host(get_group_config{group})
-    .then([=](const group_config& found) { done(decode_group_settings(found.json)); }, failed);
+  forward(get_group_config{group})
+    .then([=](const group_config& found) { done(found.settings.value_or(group_settings{})); },
+          failed);
 }
 
 void broker_port::inspect_lag(const principal& who, const on_reply<lag_snapshot>& done,
                               const on_error& failed) const {
   assert(!broker_ || broker_.node() == session_->node());
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
-  make_request(session_, caf::actor_cast<lag_snapshot_handle>(broker_), caf::infinite,
-               get_lag_snapshot{})
-    .then(done, failed);
+  forward(get_lag_snapshot{}).then(done, failed);
 }
 
 void broker_port::all_settings(const principal& who, const on_reply<group_settings_table>& done,
                                const on_error& failed) const {
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
-  ask_host(get_group_settings{}).then(done, failed);
+  forward(get_group_settings{}).then(done, failed);
 }
 
 void broker_port::set_request_mode(const principal& who, const group_name& group,
@@ -192,10 +200,9 @@ void broker_port::set_request_mode(const principal& who, const group_name& group
     return done(make_error(errc::no_permission, "a retry topic is always pulled"));
   if (topic.value.empty()) return done(make_error(errc::topic_not_exist, "name a topic"));
   const auto apply = [=, this](const topic_configs&) {
-    const update_group wanted{
-      .group = group, .request_modes = {{topic, mode}}, .is_implicit = true};
+    const local_group_update wanted{{group}, {}, {{topic, mode}}, true};
     change(
-      who, broker_, wanted, [=](const group_updated&) { done({}); }, done);
+      who, host_, wanted, [=](const group_updated&) { done({}); }, done);
   };
   forward(get_topic_configs{topic}).then(apply, done);
 }
@@ -204,7 +211,7 @@ void broker_port::count_traffic(const principal& who, get_recent_traffic wanted,
                                 const on_reply<recent_traffic>& done,
                                 const on_error& failed) const {
   if (auto refused = authorize(who, inspect_broker{})) return failed(refused);
-  ask_host(std::move(wanted)).then(done, failed);
+  forward(std::move(wanted)).then(done, failed);
 }
 
 void broker_port::clean_up(const principal& who, run_retention wanted, const on_error& done) const {
@@ -215,7 +222,7 @@ void broker_port::clean_up(const principal& who, run_retention wanted, const on_
     entry->finish(why);
     done(why);
   };
-  ask_host(wanted).then([=](const retention_done&) { finish({}); }, finish);
+  forward(wanted).then([=](const retention_done&) { finish({}); }, finish);
 }
 
 void broker_port::ensure_retry_topic(const principal& who, const group_name& group,
@@ -236,7 +243,7 @@ void broker_port::ensure_retry_topic(const principal& who, const group_name& gro
   consumer_settings(who, group, create, done);
 }
 
-void broker_port::create_for_send(const principal& who, const send_batch& batch,
+void broker_port::create_for_send(const principal& who, const local_send& batch,
                                   std::int32_t queues, const std::function<void()>& done) const {
   if (!permits(who, batch)) return done();
   const auto go_on = [done](const auto&) { done(); };

@@ -17,14 +17,23 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/request_actor.hpp"
-#include "actors/support/send_request_actor.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_description.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/admin/recall.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/admin/users.hpp"
-#include "messages/client.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/connector.hpp"
+#include "messages/consuming.hpp"
+#include "messages/errors.hpp"
 #include "messages/gateway_requests.hpp"
+#include "messages/groups.hpp"
+#include "messages/handles/gateway_host.hpp"
+#include "messages/lite.hpp"
+#include "messages/local_send.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
 struct lag_snapshot;
@@ -43,9 +52,6 @@ template <class Request>
 inline constexpr bool is_inspection =
   std::is_same_v<Request, describe_group> || std::is_same_v<Request, get_topic_stats>;
 
-/// All that a port asks of a broker that may be in another process.
-using port_target_handle = whole_broker_handle::extend_with<lite_handle>;
-
 /// How a broker reaches its controllers.
 struct controller_access {
   connector_handle connector{};
@@ -63,15 +69,14 @@ using rules_source =
 class broker_port {
 public:
   broker_port() = default;
-  broker_port(caf::scheduled_actor* session, broker_handle broker, const session_facts& facts,
-              controller_access controllers = {});
+  /// To a broker in this process.
+  broker_port(caf::scheduled_actor* session, const gateway_host_handle& broker,
+              const session_facts& facts, controller_access controllers = {});
+  /// To a broker in another process.
+  broker_port(caf::scheduled_actor* session, broker_handle broker, const session_facts& facts);
 
   /// With it, a pull or pop is authorized again when its messages arrive.
   void follow_users(rules_source source) { current_rules_ = std::move(source); }
-
-  /// Of a broker that may be in another process.
-  void set_capabilities(capability_set known) { capabilities_ = known; }
-  bool has(capability one) const { return capabilities_.has(one); }
 
   /// It differs for each process, and for each start of one.
   caf::actor_addr broker_address() const { return broker_.address(); }
@@ -95,24 +100,27 @@ public:
     if (refused) log_refusal(who.name(), refused);
     return refused;
   }
+  [[nodiscard]] caf::error authorize(const principal& who, const pop_lite& wanted) const {
+    return authorize(who, wanted.pop);
+  }
 
   template <class Request, class OnReply, class OnError>
   // NOLINTNEXTLINE(performance-unnecessary-value-param): most branches move them
   void request(const principal& who, Request message, OnReply done, OnError failed) const {
     if (auto refused = authorize(who, message)) return failed(refused);
-    if constexpr (std::is_same_v<Request, end_transactions>) restrict_to_own_topics(who, message);
-    if constexpr (std::is_same_v<Request, view_message>)
+    if constexpr (std::is_same_v<Request, end_transactions>)
+      decide(who, std::move(message)).then(std::move(done), std::move(failed));
+    else if constexpr (std::is_same_v<Request, view_message>)
       view(who, message, std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, query_messages>)
       query(who, std::move(message), std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, access_request>)
       ask_keeper(who, std::move(message), std::move(done), std::move(failed));
     else if constexpr (administrative_change<Request>)
-      change(who, caf::actor_cast<whole_broker_handle>(broker_), message, std::move(done),
-             std::move(failed));
+      change(who, target_of<Request>(), message, std::move(done), std::move(failed));
     else if constexpr (std::is_same_v<Request, pull_messages>)
       pull({who, std::move(message), std::move(done), std::move(failed)});
-    else if constexpr (std::is_base_of_v<pop_messages, Request>)
+    else if constexpr (std::is_same_v<Request, pop_messages> || std::is_same_v<Request, pop_lite>)
       pop(who, std::move(message), std::move(done), std::move(failed));
     else
       forward(std::move(message)).then(std::move(done), std::move(failed));
@@ -124,9 +132,7 @@ public:
                       const OnReply& done, const OnError& failed) const {
     if (auto refused = authorize(who, message)) return failed(refused);
     const auto ask = [=, this](const controller_link& link) {
-      const auto controller = caf::actor_cast<whole_controller_handle>(link.handle);
-      if (!link.capabilities.has(request_traits<Request>::required))
-        return failed(outdated_server_error());
+      const auto& controller = link.handle;
       if constexpr (administrative_change<Request>)
         change(who, controller, message, done, failed);
       else
@@ -205,7 +211,7 @@ public:
 
   /// Creates the topic of a send with the queues that its producer expects, as far as TBW102 has
   /// that many. `done` is called in any case: the send itself reports what is wrong.
-  void create_for_send(const principal& who, const send_batch& batch, std::int32_t queues,
+  void create_for_send(const principal& who, const local_send& batch, std::int32_t queues,
                        const std::function<void()>& done) const;
 
   /// The committed offset. Without one it is 0 while the queue has lost nothing to retention, so
@@ -262,23 +268,21 @@ private:
         });
   }
 
+  /// What is no wire struct needs a broker in this process.
   template <class Request>
-  pending_response<reply_to<port_target_handle, Request>> forward(Request message) const {
-    if constexpr (std::is_same_v<Request, send_batch>)
-      return request_send(session_, broker_, capabilities_, std::move(message));
+  const auto& target_of() const {
+    if constexpr (detail::wire_struct<Request>)
+      return broker_;
     else
-      return make_request(session_, caf::actor_cast<port_target_handle>(broker_), caf::infinite,
-                          std::move(message));
+      return host_;
   }
-  pending_response<message_recalled> forward(recall_message message) const;
-
   template <class Request>
-  pending_response<reply_to<gateway_host_handle, Request>> ask_host(Request message) const {
-    return make_request(session_, caf::actor_cast<gateway_host_handle>(broker_), caf::infinite,
-                        std::move(message));
+  pending_response<reply_to<gateway_host_handle, Request>> forward(Request message) const {
+    return make_request(session_, target_of<Request>(), caf::infinite, std::move(message));
   }
-
-  void restrict_to_own_topics(const principal& who, end_transactions& message) const;
+  pending_response<send_receipt> forward(local_send batch) const;
+  pending_response<transactions_ended> decide(const principal& who,
+                                              end_transactions decisions) const;
   void view(const principal& who, view_message wanted, const on_reply<found_messages>& done,
             const on_error& failed) const;
   void query(const principal& who, query_messages wanted, const on_reply<found_messages>& done,
@@ -304,7 +308,7 @@ private:
 
   caf::scheduled_actor* session_ = nullptr;
   broker_handle broker_;
-  capability_set capabilities_;
+  gateway_host_handle host_; ///< the same; null: it is in another process
   std::string cluster_;
   broker_name name_;
   ip_address client_address_;

@@ -10,6 +10,7 @@
 #include "messages/admin/settings.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/errors.hpp"
+#include "messages/name_server.hpp"
 #include "messages/name_server_start.hpp"
 
 namespace cafmq::gateway {
@@ -96,8 +97,7 @@ void broker_relay::ask_for_routes() {
         [this, open, topic](const caf::error& why) {
           // Meanwhile the subscription may bring the route.
           const auto give_up = [this, topic, why](const auto&) { fail_route(topic, why); };
-          make_request(session_, caf::actor_cast<name_server_start_handle>(parts_.name_server),
-                       caf::infinite, await_registrations{})
+          make_request(session_, parts_.name_server, caf::infinite, await_registrations{})
             .then(give_up, give_up);
           open.finish();
         });
@@ -173,7 +173,6 @@ void broker_relay::find_link(const broker_route& broker, const std::string& addr
     if (found.brokers.empty()) return static_cast<void>(links_.erase(address));
     session_->monitor(found.brokers.front());
     links_[address] = std::make_shared<relay_link>(session_, address, found.brokers.front(), facts);
-    links_[address]->port.set_capabilities(found.capabilities);
     // Whoever waits for the users holds an attempt, and so the link.
     links_[address]->port.follow_users(
       [this, weak = std::weak_ptr{links_[address]}](const auto& done, const on_error& failed) {
@@ -183,8 +182,7 @@ void broker_relay::find_link(const broker_route& broker, const std::string& addr
       });
     fetch_terms(links_[address]);
   };
-  make_request(session_, caf::actor_cast<broker_lookup_handle>(parts_.name_server), caf::infinite,
-               find_registered_broker{address})
+  make_request(session_, parts_.name_server, caf::infinite, find_registered_broker{address})
     .then(take, [take](const caf::error&) { take({}); });
 }
 
@@ -370,12 +368,11 @@ void broker_relay::serve_awaiting(const std::shared_ptr<relay_link>& link) {
 
 void broker_relay::fetch_rules(const std::shared_ptr<relay_link>& link, const on_error& done) {
   const auto known = link->users.rules ? link->users : parts_.users->last();
-  const auto take = [=, this, asked = now()](const access_answer& answer) {
-    const auto found = parts_.users->take(link->address, answer, known, asked);
-    if (found) link->users = *found;
-    done(found ? caf::error{} : found.error());
+  const auto take = [=, this, asked = now()](const access_rules& answer) {
+    link->users = parts_.users->take(link->address, answer, known, asked);
+    done({});
   };
-  make_request(session_, link->broker, caf::infinite, ask_for_rules(known))
+  make_request(session_, link->broker, caf::infinite, get_access_rules{known.digest})
     .then(take, [=](const caf::error& why) {
       if (code_of(why) != errc::no_permission) return done(why);
       link->may_have_users = false; // until it is started again

@@ -15,6 +15,9 @@
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/gateway/request_table.hpp"
 #include "actors/gateway/send_preparation.hpp"
+#include "messages/client.hpp"
+#include "messages/client_addresses.hpp"
+#include "messages/client_producing.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::gateway {
@@ -99,8 +102,8 @@ struct relay_request {
 };
 
 struct relay_parts {
-  name_server_handle name_server; ///< of this process
-  session_facts client;           ///< without the broker's part
+  local_name_server_handle name_server; ///< of this process
+  session_facts client;                 ///< without the broker's part
   std::shared_ptr<leased_rules> users;
   std::function<void(const topic_name&)> route_changed;
   client_transport transport = client_transport::clear_text;

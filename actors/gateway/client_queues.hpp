@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "messages/admin/group_queue.hpp"
 #include "messages/choosing_members.hpp"
-#include "messages/groups.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq::gateway {

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "actors/rules/client_software.hpp"
+#include "messages/groups.hpp"
 #include "messages/ids.hpp"
 #include "messages/message.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "actors/gateway/send_preparation.hpp"
 #include "messages/byte_block.hpp"
-#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::gateway {
 
@@ -25,7 +25,7 @@ public:
     std::size_t bytes = 0; ///< of its records
   };
   struct run {
-    send_batch batch; ///< `count` is that of all
+    local_send batch; ///< `count` is that of all
     std::vector<member> members;
     byte_block::bytes drafts; ///< until the batch leaves
 
@@ -58,7 +58,7 @@ public:
   };
 
   /// `batch` is still without `drafts`.
-  void add(send_batch batch, byte_block::bytes drafts, sent_messages sent, const Ticket& to) {
+  void add(local_send batch, byte_block::bytes drafts, sent_messages sent, const Ticket& to) {
     member one{to, std::move(sent), batch.count, drafts.size()};
     const auto end = runs_.size() > runs_looked_at ? runs_.rbegin() + runs_looked_at : runs_.rend();
     const auto same = std::find_if(
@@ -81,7 +81,7 @@ private:
   /// A client that sends to many queues at once does not make us look through all of them.
   static constexpr std::ptrdiff_t runs_looked_at = 16;
 
-  static bool go_together(const send_batch& one, const send_batch& other) {
+  static bool go_together(const local_send& one, const local_send& other) {
     return one.queue == other.queue && one.wait_store == other.wait_store
            && one.topic == other.topic && one.producer_group == other.producer_group
            && one.delay == other.delay && one.layout == other.layout;

@@ -34,15 +34,14 @@ public:
     return now + rules_lease / 2 >= one.until && !std::exchange(one.is_renewing, true);
   }
 
-  /// Reads the response to a request that was sent at `asked`. Error: as `rules_in`.
-  caf::expected<shared_rules> take(const std::string& broker, const access_answer& answer,
-                                   const shared_rules& known, time_point asked) {
-    const bool is_last = last_.rules && answer.remark.starts_with(last_.digest);
+  /// Reads the response to a request that was sent at `asked`.
+  shared_rules take(const std::string& broker, const access_rules& answer,
+                    const shared_rules& known, time_point asked) {
+    const bool is_last = last_.rules && answer.digest == last_.digest;
     auto found = rules_in(answer, is_last ? last_ : known);
-    if (!found) return found;
-    last_ = *found;
+    last_ = found;
     std::erase_if(leases_, [&](const auto& one) { return one.second.until < asked; });
-    if (grants_lease(answer)) leases_[broker] = {*found, asked + rules_lease};
+    leases_[broker] = {found, asked + rules_lease};
     return found;
   }
 

@@ -118,7 +118,7 @@ void broker_port::pop(const principal& who, pop_messages wanted, on_reply<popped
 
 void broker_port::pop(const principal& who, pop_lite wanted, on_reply<popped_lite> done,
                       on_error failed) const {
-  auto take = [=, this, what = query_assignment{wanted.group, wanted.topic},
+  auto take = [=, this, what = query_assignment{wanted.pop.group, wanted.pop.topic},
                go_on = std::move(done)](const popped_lite& popped) {
     const auto pass_on = [=](const popped_messages& readable) {
       auto result = popped;
@@ -127,7 +127,7 @@ void broker_port::pop(const principal& who, pop_lite wanted, on_reply<popped_lit
     };
     deliver(who, what, popped.messages, pass_on, failed);
   };
-  make_request(session_, caf::actor_cast<lite_handle>(broker_), caf::infinite, std::move(wanted))
+  make_request(session_, broker_, caf::infinite, std::move(wanted))
     .then(std::move(take), std::move(failed));
 }
 

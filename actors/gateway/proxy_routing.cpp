@@ -6,6 +6,7 @@
 
 #include "messages/codec/java_hash.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::gateway {
 
@@ -108,7 +109,7 @@ bool has_unknown_outcome(const caf::error& why) {
 }
 
 void mark_repeated(translated_send& send) {
-  auto* batch = std::get_if<send_batch>(&send.letter);
+  auto* batch = std::get_if<local_send>(&send.letter);
   if (batch == nullptr) return;
   batch->repeated = true;
   send.is_plain = false; // the broker looks for a batch by its first message

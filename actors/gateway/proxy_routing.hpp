@@ -7,7 +7,7 @@
 
 #include "actors/gateway/send_preparation.hpp"
 #include "messages/message.hpp"
-#include "messages/topic.hpp"
+#include "messages/topic_route.hpp"
 
 // Where a proxy sends a request, and when it sends it again.
 

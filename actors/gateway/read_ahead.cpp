@@ -82,9 +82,9 @@ read_ahead::part read_ahead::take(const group_queue& whose, const pull_messages&
     return result;
   }
   from.begin += bytes;
-  from.found.charge = nullptr;
+  from.found.records.charge = nullptr;
   if (bytes == all.size()) { // it may be one large message
-    from.found.records = {};
+    from.found.records = byte_block{};
     from.begin = 0;
   }
   from.next = result.from.next;

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "messages/admin/group_queue.hpp"
 #include "messages/consuming.hpp"
-#include "messages/groups.hpp"
 
 namespace cafmq::gateway {
 

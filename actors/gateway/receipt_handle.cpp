@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/errors.hpp"
+#include "messages/log_extent.hpp"
 #include "messages/short_epoch.hpp"
 
 namespace cafmq::gateway {

@@ -30,7 +30,9 @@ struct relay_link {
   relay_link(caf::scheduled_actor* session, std::string at, const broker_handle& handle,
              session_facts known)
       : address(std::move(at)), broker(handle), facts(std::move(known)),
-        is_local(handle.node() == session->node()), port(session, handle, facts) {}
+        is_local(handle.node() == session->node()),
+        port(is_local ? broker_port{session, caf::actor_cast<gateway_host_handle>(handle), facts}
+                      : broker_port{session, handle, facts}) {}
 
   void flush_acks();
 

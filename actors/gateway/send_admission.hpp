@@ -41,7 +41,7 @@ public:
   bool is_short_of_cpu(time_point now) const { return now < stale_at_ + 10 * timeout_; }
   /// Null: refuse the send with `overload_error`. Pre: `is_on`.
   permit admit(std::string_view broker, time_point now);
-  /// For `send_batch::deadline`, of a send in the last input.
+  /// For `local_send::deadline`, of a send in the last input.
   time_point deadline() const { return is_on() ? input_at_ - backlog_ + timeout_ : time_point{}; }
 
 private:

@@ -17,7 +17,6 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
-#include "messages/send_user.hpp"
 
 namespace cafmq::gateway {
 
@@ -39,13 +38,13 @@ public:
   void submit(const principal& who, translated_send&& send, const Ticket& to) {
     if (!held_.empty()) return held_.push_back({who, std::move(send), to});
     if (!send.is_plain) flush(); // earlier sends stay ahead
-    auto* batch = std::get_if<send_batch>(&send.letter);
+    auto* batch = std::get_if<local_send>(&send.letter);
     if (batch == nullptr) return send_back(who, std::move(send), to);
     if (const auto why = broker_.authorize(who, *batch)) return to.refused(why);
     if (const auto why = authorize_light_queues(who, send)) return to.refused(why);
     if (send.new_topic_queues > 0 && is_first_send_to(batch->topic))
       return create_topic({who, std::move(send), to});
-    set_user(*batch, who.name());
+    batch->user = who.name();
     if (send.sent.queue.value < 0) return choose_queue(std::move(send), to);
     waiting_.add(std::move(*batch), std::move(send.drafts), std::move(send.sent), to);
     if (!send.is_plain) flush();
@@ -74,7 +73,7 @@ private:
   caf::error authorize_light_queues(const principal& who, const translated_send& send) const {
     caf::error refused;
     if (!send.names_light_queues || who.is_unrestricted()) return refused;
-    send_batch part;
+    local_send part;
     for_each_record(send.drafts, [&](const record_view& message) {
       for (const auto name : light_list(find_property(message.properties, light_names_property))) {
         part.topic.value = name;
@@ -94,7 +93,7 @@ private:
   void create_topic(held_send first) {
     const auto queues = std::exchange(first.send.new_topic_queues, 0);
     const auto& held = held_.emplace_back(std::move(first));
-    broker_.create_for_send(held.who, std::get<send_batch>(held.send.letter), queues, [this] {
+    broker_.create_for_send(held.who, std::get<local_send>(held.send.letter), queues, [this] {
       for (auto& one : std::exchange(held_, {}))
         submit(one.who, std::move(one.send), one.to);
       flush();
@@ -140,11 +139,9 @@ private:
       });
   }
 
-  /// An invalid message must not fail the others of its batch. A broker of an earlier release takes
-  /// delayed messages only one at a time.
+  /// An invalid message must not fail the others of its batch.
   void split_or_refuse(const run& sends, const caf::error& why) {
-    const auto code = code_of(why);
-    if (sends.members.size() > 1 && (code == errc::message_illegal || code == errc::not_supported))
+    if (sends.members.size() > 1 && code_of(why) == errc::message_illegal)
       for (auto& one : sends.split())
         store(std::move(one));
     else
@@ -170,11 +167,11 @@ private:
   }
 
   void choose_queue(translated_send send, const Ticket& to) {
-    get_topic_configs query{std::get<send_batch>(send.letter).topic};
+    get_topic_configs query{std::get<local_send>(send.letter).topic};
     auto choose = [this, to, one = std::move(send)](const topic_configs& known) mutable {
       const auto queues =
         static_cast<std::uint32_t>(std::max(known.topics.front().write_queues, 1));
-      auto& batch = std::get<send_batch>(one.letter);
+      auto& batch = std::get<local_send>(one.letter);
       batch.queue = one.sent.queue = {static_cast<std::int32_t>(next_queue_++ % queues)};
       waiting_.add(std::move(batch), std::move(one.drafts), std::move(one.sent), to);
       flush();

@@ -13,6 +13,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::gateway {
 
@@ -83,7 +84,7 @@ caf::error add_message(envelope& from, const decoded_message& one, translated_se
   result.is_plain = result.is_plain && !wanted.has_priority && !wanted.is_half;
   if (const auto delay = wanted.names_delay ? delay_class_of(own, from.now) : not_delayed;
       delay != not_delayed)
-    std::get<send_batch>(result.letter).delay = delay;
+    std::get<local_send>(result.letter).delay = delay;
   auto& properties = from.properties;
   if (kept_bytes == own.size() && own.ends_with(property_end))
     properties = own;
@@ -159,7 +160,7 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   for (const auto& one : is_batch ? std::span{request.batch} : std::span{&request.message, 1})
     if (auto refused = add_message(all, one, result)) return refused;
 
-  auto& batch = std::get<send_batch>(result.letter);
+  auto& batch = std::get<local_send>(result.letter);
   batch.topic.value = request.topic;
   if (is_retry_topic(batch.topic) && !is_batch) {
     result.letter =

@@ -8,11 +8,10 @@
 #include <vector>
 
 #include "actors/gateway/session_facts.hpp"
-#include "messages/admin.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/consuming.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 struct recall_message;
@@ -42,7 +41,7 @@ struct first_attempt {
 struct translated_send {
   /// Still without its records. A message for a retry topic comes from a consumer that could not
   /// give it back.
-  std::variant<send_batch, return_messages> letter;
+  std::variant<local_send, return_messages> letter;
   byte_block::bytes drafts;
   sent_messages sent;
   /// Others for the same queue and of the same delay class may be stored with it as one batch.
@@ -67,7 +66,7 @@ struct decoded_send {
   wall_time_ms born_timestamp = 0;
   std::int32_t reconsume_times = 0;
   std::int32_t retries_max = -1; ///< for a retry topic; below 0: as the group is set
-  bool any_type = false;         ///< as in `send_batch`
+  bool any_type = false;         ///< as in `local_send`
   bool may_delay_batch = false;  ///< its client needs no recall handles
   /// Of a batch only its properties count, for all messages: WAIT and TRAN_MSG.
   decoded_message message;

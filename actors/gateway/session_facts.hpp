@@ -6,7 +6,7 @@
 #include <string>
 
 #include "messages/address_pattern.hpp"
-#include "messages/replication.hpp"
+#include "messages/log_extent.hpp"
 
 namespace cafmq::gateway {
 

@@ -4,16 +4,6 @@
 
 namespace cafmq::name_server {
 
-void take_client_address(pointer self, const advertise_address& request) {
-  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
-  if (!sender) return;
-  // The sender may never register, so it is not monitored.
-  std::erase_if(self->state.advertised, [&](const auto& one) {
-    return one.first == sender || !caf::actor_cast<caf::strong_actor_ptr>(one.first);
-  });
-  self->state.advertised[sender] = {request.client_address, to_string(sender.node())};
-}
-
 cluster_info list_cluster(pointer self) {
   const auto& routes = self->state.routes;
   const auto now = self->clock().now();

@@ -5,26 +5,26 @@
 
 namespace cafmq {
 
-std::optional<std::string> known_logs::rival_of(const register_replica& claimant) const {
-  const auto known = brokers_.find(claimant.replica.broker);
-  if (claimant.replica.broker_id != 0 || claimant.is_forced || known == brokers_.end()
+std::optional<std::string> known_logs::rival_of(const register_broker& claimant) const {
+  const auto known = brokers_.find(claimant.broker);
+  if (claimant.broker_id != 0 || claimant.is_forced || known == brokers_.end()
       || known->second.master_log == claimant.log_id)
     return std::nullopt;
   for (const auto& [address, one] : known->second.replicas)
-    if (address != claimant.replica.address && one.log_id != claimant.log_id
+    if (address != claimant.address && one.log_id != claimant.log_id
         && !(one.is_restored && claimant.has_messages))
       return address;
   return std::nullopt;
 }
 
-void known_logs::add(const register_replica& registered, time_point now) {
-  auto& known = brokers_[registered.replica.broker];
+void known_logs::add(const register_broker& registered, time_point now) {
+  auto& known = brokers_[registered.broker];
   known.has_controllers |= !registered.is_forced;
   if (registered.has_messages)
-    known.replicas.insert_or_assign(registered.replica.address, replica{registered.log_id, now});
+    known.replicas.insert_or_assign(registered.address, replica{registered.log_id, now});
   else
-    known.replicas.erase(registered.replica.address);
-  if (registered.replica.broker_id == 0 && (registered.has_messages || registered.is_forced))
+    known.replicas.erase(registered.address);
+  if (registered.broker_id == 0 && (registered.has_messages || registered.is_forced))
     known.master_log = registered.log_id;
 }
 

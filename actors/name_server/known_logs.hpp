@@ -5,7 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "messages/metadata_log.hpp"
+#include "messages/ids.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq {
 
@@ -19,9 +20,9 @@ public:
   explicit known_logs(std::chrono::milliseconds timeout = {}) : timeout_(timeout) {}
 
   /// The address of a replica that keeps `claimant` from becoming the master; nullopt: none does.
-  std::optional<std::string> rival_of(const register_replica& claimant) const;
+  std::optional<std::string> rival_of(const register_broker& claimant) const;
   /// The registration was accepted.
-  void add(const register_replica& registered, time_point now);
+  void add(const register_broker& registered, time_point now);
   /// An operator does not expect this replica back.
   void forget(const broker_name& broker, const std::string& address);
   void expire(time_point now);

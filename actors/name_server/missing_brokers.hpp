@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "actors/name_server/broker_key.hpp"
-#include "messages/name_server.hpp"
+#include "messages/admin/cluster_info.hpp"
 
 namespace cafmq {
 

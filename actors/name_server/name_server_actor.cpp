@@ -13,12 +13,14 @@
 #include "actors/name_server/registration_refusals.hpp"
 #include "actors/name_server/responsible_brokers_actor.hpp"
 #include "actors/rules/change_text.hpp"
-#include "actors/rules/replica_standing.hpp"
+#include "actors/rules/force_command.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/expensive_checks.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "messages/admin/topic_configs.hpp"
+#include "messages/name_server_readiness.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::name_server {
@@ -42,7 +44,7 @@ bool is_known(const name_server_state& state, const caf::actor_addr& who) {
 void release(pointer self, const caf::actor_addr& who) {
   if (is_known(self->state, who)) return;
   self->demonitor(who);
-  self->state.capabilities.erase(who);
+  self->state.advertised.erase(who);
 }
 
 void publish(pointer self, const std::vector<topic_name>& changed) {
@@ -77,8 +79,7 @@ void forget_member(pointer self, const broker_key& member) {
   release(self, address);
 }
 
-void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender,
-                     capability_set capabilities = {}) {
+void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender) {
   auto& state = self->state;
   if (state.is_starting && state.registrants.empty())
     self->delayed_send(self, registration_spread, end_startup{});
@@ -100,15 +101,19 @@ void note_registrant(pointer self, const register_broker& broker, const caf::act
       former.push_back(member);
   for (const auto& member : former)
     forget_member(self, member);
-  state.capabilities[sender] = capabilities;
+  if (broker.client_address.empty())
+    state.advertised.erase(sender);
+  else if (sender)
+    state.advertised[sender] = {broker.client_address, to_string(sender.node())};
 }
 
 broker_registered add_broker(pointer self, const register_broker& broker,
-                             const caf::actor_addr& sender, capability_set capabilities = {},
-                             const std::string& zone = {}) {
-  note_registrant(self, broker, sender, capabilities);
-  auto added = self->state.routes.add(broker, self->clock().now());
-  self->state.routes.set_zone(key_of(broker), zone);
+                             const caf::actor_addr& sender) {
+  auto& state = self->state;
+  note_registrant(self, broker, sender);
+  state.logs.add(broker, self->clock().now());
+  auto added = state.routes.add(broker, self->clock().now());
+  state.routes.set_zone(key_of(broker), broker.zone);
   publish(self, added.changed);
   return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
 }
@@ -120,23 +125,20 @@ sign_of_life sign_of(const caf::error& failure) {
 }
 
 /// The process that registered the member with this broker's name and id; null: it has gone.
-caf::strong_actor_ptr registrant_of(const name_server_state& state, const register_broker& broker) {
+broker_handle registrant_of(const name_server_state& state, const register_broker& broker) {
   auto address = state.routes.holder_of(broker);
   for (const auto& [member, registrant] : state.registrants)
     if (member.broker == broker.broker && member.broker_id == broker.broker_id
         && member.address == address)
-      return caf::actor_cast<caf::strong_actor_ptr>(registrant);
-  return nullptr;
+      return caf::actor_cast<broker_handle>(registrant);
+  return {};
 }
 
 /// Two brokers want one name. The first keeps it while it lives, so it is asked something small.
-caf::result<broker_registered> settle_dispute(pointer self, const register_broker& broker,
-                                              capability_set capabilities = {},
-                                              const std::string& zone = {}) {
-  auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+caf::result<broker_registered> settle_dispute(pointer self, const register_broker& broker) {
+  auto sender = sender_address(self);
   auto holder = registrant_of(self->state, broker);
-  if (!holder || holder->address() == sender)
-    return add_broker(self, broker, sender, capabilities, zone);
+  if (!holder || holder.address() == sender) return add_broker(self, broker, sender);
   if (self->state.routes.is_apache(broker.broker)) // its connection is open
     return refuse_second(broker, self->state.routes.holder_of(broker), sign_of_life::answered);
   auto promise = self->make_response_promise<broker_registered>();
@@ -144,49 +146,31 @@ caf::result<broker_registered> settle_dispute(pointer self, const register_broke
     const auto& routes = self->state.routes;
     // Much may have happened since the question.
     if (routes.examine(broker) == broker_claim::undisputed || routes.may_succeed(broker, sign))
-      promise.deliver(add_broker(self, broker, sender, capabilities, zone));
+      promise.deliver(add_broker(self, broker, sender));
     else
       promise.deliver(refuse_second(broker, routes.holder_of(broker), sign));
   };
-  make_request(self, caf::actor_cast<broker_handle>(holder), life_sign_limit,
-               get_topic_configs{{auto_create_topic_key}})
+  make_request(self, holder, life_sign_limit, get_topic_configs{{auto_create_topic_key}})
     .then([=](const topic_configs&) mutable { decide(sign_of_life::answered); },
           [=](const caf::error& failure) mutable { decide(sign_of(failure)); });
   return promise;
 }
 
-caf::result<broker_registered> take_registration(pointer self, const register_broker& broker) {
-  const auto& routes = self->state.routes;
-  if (auto problem = check_registration(routes, broker)) return problem;
-  if (routes.examine(broker) == broker_claim::disputed) return settle_dispute(self, broker);
-  return add_broker(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()));
-}
-
 /// D29: whatever a controller says, an empty or unrelated store must not hide the broker's log.
-caf::result<broker_registered> take_replica(pointer self, const register_replica& request,
-                                            const std::string& zone = {}) {
+caf::result<broker_registered> take_registration(pointer self, const register_broker& broker) {
   auto& state = self->state;
-  const auto& broker = request.replica;
   if (auto problem = check_registration(state.routes, broker)) return problem;
   if (state.routes.holder_of(broker) != broker.address)
-    if (const auto rival = state.logs.rival_of(request))
+    if (const auto rival = state.logs.rival_of(broker))
       return refuse(broker, "its store is empty or unrelated, and the replica at " + *rival
                               + " has the messages of this broker. Check broker.controllerAddr on "
                                 "all replicas, or accept the loss of those messages with "
                               + force_command(broker.broker.value, "ID", broker.address));
   const bool is_disputed = state.routes.examine(broker) == broker_claim::disputed;
-  if (request.has_only_changes && (is_disputed || !state.routes.can_add_changes(request)))
+  if (broker.has_only_changes && (is_disputed || !state.routes.can_add_changes(broker)))
     return make_error(errc::topic_not_exist, "the registration must list all topics");
-  const capability_set capabilities{request.capabilities};
-  if (is_disputed) return settle_dispute(self, broker, capabilities, zone);
-  note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()),
-                  capabilities);
-  state.logs.add(request, self->clock().now());
-  CAFMQ_EXPENSIVE_ASSERT(!request.has_only_changes || state.routes.can_add_changes(request));
-  auto added = state.routes.add(request, self->clock().now());
-  state.routes.set_zone(key_of(broker), zone);
-  publish(self, added.changed);
-  return broker_registered{std::move(added.master_address), std::move(added.cluster_topics)};
+  if (is_disputed) return settle_dispute(self, broker);
+  return add_broker(self, broker, sender_address(self));
 }
 
 /// The sender is the session of the broker's connection, and ends with it.
@@ -197,7 +181,7 @@ caf::result<apache_broker_registered> take_apache_registration(pointer self,
   if (auto problem = check_registration(state.routes, broker)) return problem;
   if (state.routes.examine(broker) == broker_claim::disputed)
     return refuse_second(broker, state.routes.holder_of(broker), sign_of_life::answered);
-  note_registrant(self, broker, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  note_registrant(self, broker, sender_address(self));
   auto added = state.routes.add(one, self->clock().now());
   publish(self, added.changed);
   return apache_broker_registered{std::move(added.master_address),
@@ -226,8 +210,7 @@ void unregister(pointer self, const unregister_broker& broker) {
   auto& state = self->state;
   const auto member = key_of(broker);
   auto known = state.registrants.find(member);
-  if (known != state.registrants.end()
-      && known->second == caf::actor_cast<caf::actor_addr>(self->current_sender()))
+  if (known != state.registrants.end() && known->second == sender_address(self))
     leave_routes(self, member, state.routes.stop(member, self->clock().now()),
                  "it stopped cleanly");
   else if (const bool was_listed =
@@ -240,7 +223,7 @@ void unregister(pointer self, const unregister_broker& broker) {
 caf::result<name_server_changed> take_apache_signal(pointer self,
                                                     const apache_broker_signal& signal) {
   auto& state = self->state;
-  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  const auto sender = sender_address(self);
   const auto known = std::ranges::find_if(state.registrants, [&](const auto& one) {
     return one.second == sender && one.first.cluster == signal.cluster
            && one.first.address == signal.address;
@@ -297,7 +280,7 @@ caf::result<name_server_changed> change_kv(pointer self, const change_kv_config&
 
 void subscribe(pointer self, const subscribe_routes& wanted) {
   auto& state = self->state;
-  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto address = sender_address(self);
   if (!address) return;
   auto known = state.tickets.find(address);
   auto ticket = known == state.tickets.end() ? state.next_ticket : known->second;
@@ -385,14 +368,12 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     [=](const get_site& query) {
       auto listing = list_site(self, query.broker);
       if (!query.broker.value.empty())
-        listing.others = self->state.sites.uncopied_names(self->clock().now());
+        listing.uncopied = self->state.sites.uncopied_names(self->clock().now());
       return listing;
     },
     [=](report_site& report) { return take_site_report(self, std::move(report)); },
     [=](watch_readiness) { add_watcher(self); },
     [=](const register_broker& broker) { return take_registration(self, broker); },
-    [=](const register_replica& replica) { return take_replica(self, replica); },
-    [=](const register_in_zone& one) { return take_replica(self, one.registration, one.zone); },
     [=](const unregister_broker& broker) { unregister(self, broker); },
     [=](const get_topic_route& query) -> caf::result<topic_route> {
       if (auto route = native_route(self->state, query.topic)) return std::move(*route);
@@ -403,7 +384,6 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
       return topic_overview{self->state.routes.describe(query.pattern)};
     },
     [=](const get_cluster_info&) { return list_cluster(self); },
-    [=](const advertise_address& request) { take_client_address(self, request); },
     [=](const get_client_addresses& query) { return list_client_addresses(self, query); },
     [=](expire_silent) { expire(self, config); },
     [=](const admit_writers& wish) {
@@ -420,7 +400,7 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
     },
     [=](const find_registered_broker& at) {
       const auto& state = self->state;
-      return find_registered(state.routes, state.registrants, state.capabilities, at.address);
+      return find_registered(state.routes, state.registrants, at.address);
     },
     [=](const register_apache_broker& broker) { return take_apache_registration(self, broker); },
     [=](const apache_broker_signal& signal) { return take_apache_signal(self, signal); },
@@ -444,12 +424,11 @@ inbox::behavior_type name_server_actor(pointer self, const name_server_config& c
 
 namespace cafmq {
 
-name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage, connector_handle connector,
-                                     name_server_site site) {
-  return caf::actor_cast<name_server_handle>(system.spawn(name_server::name_server_actor,
-                                                          std::move(config), std::move(storage),
-                                                          std::move(connector), std::move(site)));
+local_name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
+                                           kv_storage storage, connector_handle connector,
+                                           name_server_site site) {
+  return system.spawn(name_server::name_server_actor, std::move(config), std::move(storage),
+                      std::move(connector), std::move(site));
 }
 
 } // namespace cafmq

@@ -3,7 +3,7 @@
 #include "actors/name_server/kv_table.hpp"
 #include "actors/support/site_forwarding.hpp"
 #include "config/name_server_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor_system;
@@ -22,8 +22,8 @@ struct name_server_site {
 /// Starts a name server: routes, in memory only, rebuilt from the registrations of live brokers.
 /// Only its key-value configuration and `site.record` are persisted. With a connector it compares
 /// itself with the other name servers, and is not ready while they serve clients better.
-name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
-                                     kv_storage storage = {}, connector_handle connector = {},
-                                     name_server_site site = {});
+local_name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
+                                           kv_storage storage = {}, connector_handle connector = {},
+                                           name_server_site site = {});
 
 } // namespace cafmq

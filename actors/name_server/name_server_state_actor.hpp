@@ -17,11 +17,10 @@
 #include "actors/name_server/site_table.hpp"
 #include "actors/support/site_forwarding.hpp"
 #include "messages/broker_lookup.hpp"
-#include "messages/client.hpp"
 #include "messages/client_addresses.hpp"
+#include "messages/errors.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/name_server_local.hpp"
-#include "messages/name_server_readiness.hpp"
 #include "messages/name_server_start.hpp"
 
 // The inside of the name server actor. name_server_actor.cpp has registrations and routes, and
@@ -44,16 +43,12 @@ CAFMQ_LOCAL_MESSAGE(cafmq::name_server::route_queries_due)
 
 namespace cafmq::name_server {
 
-using inbox =
-  extended_handle<whole_name_server_handle, void(expire_silent), void(end_startup), void(round_due),
-                  void(route_queries_due), await_registrations(await_registrations),
-                  writers_admitted(admit_writers), responsible_brokers(find_responsible_brokers),
-                  responsible_brokers(find_registered_broker)>::
-    extend_with<name_server_local_handle, readiness_source_handle>;
+using inbox = extended_handle<local_name_server_handle, void(expire_silent), void(end_startup),
+                              void(round_due), void(route_queries_due)>;
 
 struct readiness_state {
   struct peer_link {
-    caf::strong_actor_ptr handle; ///< monitored; null: not connected
+    name_server_handle handle; ///< monitored; null: not connected
     bool takes_reports = false;
     bool is_dialing = false;
     bool has_failed = false; ///< the last dial
@@ -71,9 +66,9 @@ struct readiness_state {
 struct standby_state {
   name_server_site parts;
   standby_record saved;
-  kv_writer_handle writer;   ///< null until the first change
-  site_registry_handle link; ///< to the other site; null: not connected
-  std::string address;       ///< of `link`
+  kv_writer_handle writer; ///< null until the first change
+  name_server_handle link; ///< to the other site; null: not connected
+  std::string address;     ///< of `link`
   std::size_t dials = 0;
   bool is_probing = false;
 };
@@ -97,8 +92,7 @@ struct name_server_state {
   known_logs logs;
   route_subscriptions subscriptions;
   std::map<broker_key, caf::actor_addr> registrants;
-  std::map<caf::actor_addr, capability_set> capabilities; ///< of registrants
-  std::map<caf::actor_addr, mapped_replica> advertised;   ///< by sender
+  std::map<caf::actor_addr, mapped_replica> advertised; ///< by sender
   std::map<caf::actor_addr, route_subscriptions::subscriber> tickets;
   std::map<route_subscriptions::subscriber, route_listener_handle> subscribers;
   route_subscriptions::subscriber next_ticket = 1;
@@ -116,7 +110,6 @@ struct name_server_state {
 using pointer = inbox::stateful_pointer<name_server_state>;
 
 // client_addresses_actor.cpp
-void take_client_address(pointer self, const advertise_address& request);
 cluster_info list_cluster(pointer self);
 client_addresses list_client_addresses(pointer self, const get_client_addresses& request);
 

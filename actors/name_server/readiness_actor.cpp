@@ -6,6 +6,8 @@
 #include "actors/name_server/name_server_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/sender_actor.hpp"
+#include "messages/name_server_readiness.hpp"
 
 namespace cafmq::name_server {
 
@@ -45,11 +47,6 @@ void announce(pointer self) {
       self->send(client, name_server_status{readiness.obstacle});
 }
 
-bool takes_probes(const name_server_state& state, const caf::actor_addr& registrant) {
-  const auto known = state.capabilities.find(registrant);
-  return known != state.capabilities.end() && known->second.has(capability::replica_probes);
-}
-
 std::vector<reach_table::registered_replica> registered_in(const name_server_state& state) {
   std::map<broker_name, std::int64_t> acting;
   for (const auto& one : state.routes.brokers())
@@ -59,11 +56,11 @@ std::vector<reach_table::registered_replica> registered_in(const name_server_sta
   for (const auto& [member, registrant] : state.registrants)
     result.push_back({member.address, member.broker, member.broker_id == 0,
                       member.broker_id != 0 && acting[member.broker] == member.broker_id,
-                      takes_probes(state, registrant)});
+                      !state.routes.is_apache(member.broker)});
   return result;
 }
 
-void probe(pointer self, const std::string& address, const replica_probe_handle& replica) {
+void probe(pointer self, const std::string& address, const broker_handle& replica) {
   // While it starts, some replicas have registered and others not yet.
   const bool counts =
     !self->state.is_starting && !self->state.readiness.reach.is_replica_silent(address);
@@ -80,8 +77,8 @@ void dial_peer(pointer self, const std::string& address) {
     auto& peers = self->state.readiness.peers;
     const auto known = peers.find(address);
     if (known == peers.end()) return;
-    known->second = {.handle = caf::actor_cast<caf::strong_actor_ptr>(link.handle),
-                     .takes_reports = link.capabilities.has(capability::reachability),
+    known->second = {.handle = link.handle,
+                     .takes_reports = link.handle && link.is_native,
                      .has_failed = !link.handle};
     if (link.handle) self->monitor(link.handle);
     if (known->second.takes_reports)
@@ -99,8 +96,7 @@ void report_to(pointer self, const std::string& address) {
   auto& link = readiness.peers[address];
   if (!link.handle && !std::exchange(link.is_dialing, true)) dial_peer(self, address);
   if (!link.takes_reports) return;
-  make_request(self, caf::actor_cast<reachability_handle>(link.handle), probe_limit,
-               readiness.reach.report_for(address))
+  make_request(self, link.handle, probe_limit, readiness.reach.report_for(address))
     .then(
       [=](const reach_reported& response) {
         auto& later = self->state.readiness;
@@ -122,8 +118,8 @@ void run_round(pointer self) {
   save_cluster_record(self);
   announce(self);
   for (const auto& [member, registrant] : state.registrants)
-    if (const auto replica = caf::actor_cast<replica_probe_handle>(registrant);
-        replica && takes_probes(state, registrant))
+    if (const auto replica = caf::actor_cast<broker_handle>(registrant);
+        replica && !state.routes.is_apache(member.broker))
       probe(self, member.address, replica);
   const auto peers = readiness.reach.peers();
   std::erase_if(readiness.peers,
@@ -137,13 +133,13 @@ void run_round(pointer self) {
 }
 
 reach_reported take_report(pointer self, report_reach report) {
-  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  const auto sender = sender_address(self);
   self->state.readiness.reach.take_report(to_string(sender), std::move(report));
   return {self->state.readiness.obstacle};
 }
 
 name_server_status report_status(pointer self) {
-  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  const auto sender = sender_address(self);
   if (self->state.tickets.contains(sender)) self->state.readiness.clients.insert(sender);
   return status_of(self);
 }

@@ -23,20 +23,19 @@ responsible_brokers find_responsible(const route_table& routes,
       if (cluster.value.empty() || one.cluster == cluster) names.insert(one.broker);
   responsible_brokers result;
   for (const auto& [member, registrant] : registrants)
-    if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
+    if (const auto handle = caf::actor_cast<broker_handle>(registrant);
         handle && names.contains(member.broker))
-      result.brokers.push_back(caf::actor_cast<broker_handle>(handle));
+      result.brokers.push_back(handle);
   return result;
 }
 
 responsible_brokers find_registered(const route_table& routes,
                                     const std::map<broker_key, caf::actor_addr>& registrants,
-                                    const std::map<caf::actor_addr, capability_set>& capabilities,
                                     const std::string& address) {
   for (const auto& [member, registrant] : registrants)
-    if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(registrant);
+    if (const auto handle = caf::actor_cast<broker_handle>(registrant);
         handle && member.address == address && !routes.is_apache(member.broker))
-      return {{caf::actor_cast<broker_handle>(handle)}, capabilities.at(registrant)};
+      return {{handle}};
   return {};
 }
 

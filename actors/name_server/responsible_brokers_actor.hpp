@@ -16,7 +16,6 @@ responsible_brokers find_responsible(const route_table& routes,
 /// The response to `find_registered_broker`.
 responsible_brokers find_registered(const route_table& routes,
                                     const std::map<broker_key, caf::actor_addr>& registrants,
-                                    const std::map<caf::actor_addr, capability_set>& capabilities,
                                     const std::string& address);
 
 } // namespace cafmq::name_server

@@ -62,21 +62,12 @@ bool route_table::may_succeed(const register_broker& broker, sign_of_life of_hol
   return store == named->second.stores.end() || store->second == broker.store_id;
 }
 
-route_table::registration route_table::add(const register_broker& broker, time_point now) {
-  return add_member(broker, nullptr, now);
-}
-
-route_table::registration route_table::add(const register_replica& replica, time_point now) {
-  return add_member(replica.replica, replica.has_only_changes ? &replica : nullptr, now);
-}
-
-bool route_table::can_add_changes(const register_replica& replica) const {
-  const auto& broker = replica.replica;
+bool route_table::can_add_changes(const register_broker& broker) const {
   const auto found = brokers_.find(broker.broker);
   if (found == brokers_.end()) return false;
   const auto& named = found->second;
   if (broker.broker_id != 0 && named.topics_from == 0) return true; // its topics do not count
-  const bool is_current = named.version == replica.since && !named.is_edited;
+  const bool is_current = named.version == broker.since && !named.is_edited;
   const auto is_own = [&](const auto& one) { return one.second == broker.store_id; };
   const auto store = named.stores.find(broker.broker_id);
   if (store == named.stores.end() || !is_own(*store)) // a slave may have taken over
@@ -84,8 +75,7 @@ bool route_table::can_add_changes(const register_replica& replica) const {
   return !tells_topics(named, broker) || (is_current && named.topics_from == broker.broker_id);
 }
 
-route_table::registration route_table::add_member(const register_broker& broker,
-                                                  const register_replica* changes, time_point now) {
+route_table::registration route_table::add(const register_broker& broker, time_point now) {
   registration result;
   auto& named = brokers_[broker.broker];
   named.route.broker = broker.broker;
@@ -118,8 +108,8 @@ route_table::registration route_table::add_member(const register_broker& broker,
   } else if (tells_topics(named, broker)) {
     named.version = broker.version;
     named.topics_from = broker.broker_id;
-    changes != nullptr ? change_topics(*changes, result.changed)
-                       : replace_topics(broker, result.changed);
+    broker.has_only_changes ? change_topics(broker, result.changed)
+                            : replace_topics(broker, result.changed);
   }
   if (auto master = addresses.find(0); master != addresses.end())
     result.master_address = master->second;
@@ -134,7 +124,7 @@ route_table::registration route_table::add(const register_apache_broker& broker,
   auto result = add(broker.member, now);
   auto& named = brokers_.at(broker.member.broker);
   if (broker.member.broker_id == 0) named.ha_address = broker.ha_address;
-  set_zone(key_of(broker.member), broker.zone);
+  set_zone(key_of(broker.member), broker.member.zone);
   if (broker.timeout.count() > 0) named.timeouts[broker.member.broker_id] = broker.timeout;
   return result;
 }
@@ -419,16 +409,16 @@ void route_table::replace_topics(const register_broker& broker, std::vector<topi
   }
 }
 
-void route_table::change_topics(const register_replica& replica, std::vector<topic_name>& changed) {
-  auto& named = brokers_.at(replica.replica.broker);
-  for (const auto& topic : replica.replica.topics)
+void route_table::change_topics(const register_broker& replica, std::vector<topic_name>& changed) {
+  auto& named = brokers_.at(replica.broker);
+  for (const auto& topic : replica.topics)
     put_topic(named, topic, changed);
   if (planted(bug::keep_deleted_route)) return;
   for (const auto& topic : replica.removed) {
     named.layouts.erase(topic);
     named.cluster_topics.erase(topic);
     const auto served = topics_.find(topic);
-    if (served == topics_.end() || served->second.erase(replica.replica.broker) == 0) continue;
+    if (served == topics_.end() || served->second.erase(replica.broker) == 0) continue;
     changed.push_back(topic);
     if (served->second.empty()) topics_.erase(served);
   }

@@ -12,7 +12,6 @@
 #include "config/name_server_config.hpp"
 #include "messages/admin/route_changes.hpp"
 #include "messages/admin/topic_overview.hpp"
-#include "messages/metadata_log.hpp"
 #include "messages/name_server.hpp"
 #include "messages/name_server_local.hpp"
 #include "messages/ordering.hpp"
@@ -68,12 +67,11 @@ public:
   /// from the master (id 0), when it comes first or with another data version; from a slave only
   /// until a master has come. An address that registered under another id of the name leaves that
   /// id. A slave stands in for a master that is away, or was not heard of since.
+  /// Pre: `can_add_changes`, if it has only changes.
   registration add(const register_broker& broker, time_point now);
 
   /// Whether the topics that have changed `since` are enough for `add`.
-  bool can_add_changes(const register_replica& replica) const;
-  /// As for its `register_broker`. Pre: `can_add_changes`, if it has only changes.
-  registration add(const register_replica& replica, time_point now);
+  bool can_add_changes(const register_broker& replica) const;
 
   /// The same for a broker of Apache RocketMQ. It may register only some of its topics, so the
   /// others stay until `remove_topic`.
@@ -183,10 +181,8 @@ private:
   static std::int64_t acting_in(const named_broker& named);
   static bool tells_topics(const named_broker& named, const register_broker& broker);
   void replace_topics(const register_broker& broker, std::vector<topic_name>& changed);
-  void change_topics(const register_replica& replica, std::vector<topic_name>& changed);
+  void change_topics(const register_broker& replica, std::vector<topic_name>& changed);
   void put_topic(named_broker& named, const topic_config& topic, std::vector<topic_name>& changed);
-  registration add_member(const register_broker& broker, const register_replica* changes,
-                          time_point now);
   void keep_layout(topic_route& route) const;
   void merge_topics(const register_broker& broker, std::vector<topic_name>& changed);
   std::chrono::milliseconds timeout_of(const broker_key& member) const;

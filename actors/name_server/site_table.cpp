@@ -14,9 +14,7 @@ constexpr std::size_t other_name_servers_max = 9;
 
 /// One broker name that waits, such as a new one, must not turn away the clients of the others.
 bool awaits_other_site(const std::vector<site_replica>& site) {
-  return !site.empty() && std::ranges::all_of(site, [](const site_replica& one) {
-    return one.lag_ms == awaited_site_lag;
-  });
+  return !site.empty() && std::ranges::all_of(site, &site_replica::awaits_other_site);
 }
 
 std::string standby_obstacle(const std::string& site) { return "site " + site + " is the standby"; }
@@ -41,12 +39,11 @@ void site_table::note_absent_names(const report_site* before, const report_site&
     return now - one.second >= std::chrono::milliseconds{site_silence_ms};
   });
   if (before != nullptr && !report.active_name_server.empty())
-    for (const auto& one : before->others)
-      if (is_name_placeholder(one)) absent_.erase(one.broker);
-  for (const auto& one : report.others)
-    if (is_name_placeholder(one) && !has_replica_of(one.broker) && !forgotten_.contains(one.broker)
-        && absent_.size() < entries_max)
-      absent_[one.broker] = now;
+    for (const auto& broker : before->uncopied)
+      absent_.erase(broker);
+  for (const auto& broker : report.uncopied)
+    if (!has_replica_of(broker) && !forgotten_.contains(broker) && absent_.size() < entries_max)
+      absent_[broker] = now;
   absent_.erase(report.own.broker);
 }
 
@@ -112,11 +109,10 @@ site_listing site_table::listing(const broker_name& broker, time_point now) cons
   }
   result.replicas = own_site(now);
   if (std::ranges::all_of(result.replicas, [](const auto& one) { return one.site.empty(); }))
-    result.master = record_.site;
+    result.standby_site = record_.site;
   std::map<std::tuple<broker_name, std::int64_t>, site_replica> others;
   for (const auto& [key, one] : entries_)
     for (const auto& told : one.report.others) {
-      if (is_name_placeholder(told)) continue;
       const auto other = aged(told, now - one.heard);
       const auto [known, is_new] = others.try_emplace({other.broker, other.member}, other);
       if (other.silent_ms < known->second.silent_ms) known->second = other;
@@ -124,19 +120,19 @@ site_listing site_table::listing(const broker_name& broker, time_point now) cons
   for (auto& [key, one] : others)
     result.others.push_back(std::move(one));
   for (const auto& [name, mentioned] : absent_)
-    result.others.push_back(name_placeholder(name));
+    result.uncopied.push_back(name);
   return result;
 }
 
-std::vector<site_replica> site_table::uncopied_names(time_point now) const {
+std::vector<broker_name> site_table::uncopied_names(time_point now) const {
   std::map<broker_name, bool> copied;
   for (const auto& [key, one] : entries_)
     if (const auto& own = one.report.own; !own.site.empty() && own.role.is_active)
       copied[own.broker] |= now - one.heard < std::chrono::milliseconds{site_silence_ms}
                             && std::ranges::any_of(one.report.others, is_running);
-  std::vector<site_replica> result;
+  std::vector<broker_name> result;
   for (const auto& [name, is_copied] : copied)
-    if (!is_copied) result.push_back(name_placeholder(name));
+    if (!is_copied) result.push_back(name);
   return result;
 }
 

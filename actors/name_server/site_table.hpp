@@ -49,8 +49,8 @@ public:
   bool forget(const broker_name& broker, std::int64_t member, time_point now);
 
   site_listing listing(const broker_name& broker, time_point now) const;
-  /// For the other site: a `name_placeholder` of each broker name that none of its replicas copies.
-  std::vector<site_replica> uncopied_names(time_point now) const;
+  /// For the other site: each broker name that none of its replicas copies.
+  std::vector<broker_name> uncopied_names(time_point now) const;
 
   /// Why clients should use the other site; empty: this one is active, or the only one.
   std::string obstacle(time_point now) const;

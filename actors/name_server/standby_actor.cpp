@@ -58,7 +58,7 @@ void probe_other_site(pointer self) {
   make_request(self, standby.parts.other_site, caf::infinite, connect_name_server{standby.address})
     .then(
       [=](const name_server_link& link) {
-        self->state.standby.link = caf::actor_cast<site_registry_handle>(link.handle);
+        self->state.standby.link = link.handle;
         probe_other_site(self);
       },
       fail);
@@ -109,9 +109,7 @@ caf::result<responsible_brokers> or_learner(pointer self, responsible_brokers re
   auto promise = self->make_response_promise<responsible_brokers>();
   make_request(self, connector, caf::infinite, connect_broker{latest->address})
     .then(
-      [=](const broker_link& link) mutable {
-        promise.deliver(responsible_brokers{{link.handle}, link.capabilities});
-      },
+      [=](const broker_link& link) mutable { promise.deliver(responsible_brokers{{link.handle}}); },
       [=](const caf::error& why) mutable { promise.deliver(why); });
   return promise;
 }

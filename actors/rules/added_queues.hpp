@@ -3,7 +3,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/copying.hpp"
+#include "messages/group_progress.hpp"
+#include "messages/queue_position.hpp"
 #include "messages/topic.hpp"
 
 // A group reads a queue from its start if it read the topic before that queue was added. The broker

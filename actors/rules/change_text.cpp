@@ -7,7 +7,6 @@
 #include "config/field_table.hpp"
 #include "messages/admin/controller_set.hpp"
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/promotion.hpp"
@@ -15,7 +14,10 @@
 #include "messages/admin/setting_changes.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/controlling.hpp"
+#include "messages/groups.hpp"
 #include "messages/lag.hpp"
+#include "messages/local_group_update.hpp"
 #include "messages/operations.hpp"
 #include "messages/sites.hpp"
 
@@ -37,7 +39,7 @@ std::string change_text(const delete_topic& request) {
   return "delete topic " + request.topic.value;
 }
 
-std::string change_text(const update_group& request) {
+std::string change_text(const local_group_update& request) {
   std::string settings;
   if (request.retry_times_max >= 0)
     settings += " retryMaxTimes=" + std::to_string(request.retry_times_max);
@@ -61,7 +63,9 @@ std::string change_text(const update_group& request) {
          + settings;
 }
 
-std::string change_text(const configure_group& request) { return change_text(update_of(request)); }
+std::string change_text(const update_group& request) {
+  return change_text(local_group_update{request});
+}
 
 std::string change_text(const delete_group& request) {
   return "delete group " + request.group.value
@@ -87,10 +91,6 @@ std::string change_text(const reset_offsets& request) {
 
 std::string change_text(const promote_member& request) {
   return "promote replica " + std::to_string(request.member) + " of broker " + request.broker.value;
-}
-
-std::string change_text(const switch_master& request) {
-  return change_text(promote_member{request.broker, request.successor});
 }
 
 std::string change_text(const move_site& order) {

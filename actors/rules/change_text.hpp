@@ -2,26 +2,23 @@
 
 #include <string>
 
-#include "messages/admin.hpp"
-#include "messages/controlling.hpp"
-#include "messages/name_server.hpp"
-#include "messages/request_table.hpp"
+#include "messages/requests/all_requests.hpp"
 
 namespace cafmq {
 
 struct admit_writers;
+struct local_group_update;
 
 // The administrative changes, as the audit log names them.
 
 std::string change_text(const update_topic& request);
 std::string change_text(const delete_topic& request);
 std::string change_text(const update_group& request);
-std::string change_text(const configure_group& request);
+std::string change_text(const local_group_update& request);
 std::string change_text(const delete_group& request);
 std::string change_text(const reset_offsets& request);
 std::string change_text(const remove_group_topic& request);
 std::string change_text(const promote_member& request);
-std::string change_text(const switch_master& request);
 std::string change_text(const force_master& request);
 std::string change_text(const move_site& order);
 std::string change_text(const admit_writers& request);

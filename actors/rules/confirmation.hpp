@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "messages/errors.hpp"
-#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 

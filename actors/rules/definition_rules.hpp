@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "actors/rules/name_rules.hpp"
-#include "messages/admin.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {

@@ -8,15 +8,12 @@
 #include <vector>
 
 #include "config/broker_config.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/drain_status.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/group_list.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/admin/topic_configs.hpp"
-#include "messages/consuming.hpp"
-#include "messages/operations.hpp"
 
 namespace cafmq {
 

@@ -7,11 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/admin.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/topic.hpp"
 
-// Features that are accepted together, as earlier releases or Apache do, but then do not work
+// Features that are accepted together, as Apache does, but then do not work
 // fully. The commands' warnings, `doctor` and docs/limits.md all show this table.
 
 namespace cafmq {

@@ -4,11 +4,11 @@
 #include <charconv>
 
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/lag.hpp"
+#include "messages/local_group_update.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -124,7 +124,7 @@ std::string problem_in_attributes(const attribute_changes& changes) {
 } // namespace
 
 caf::expected<group_settings> changed_settings(const group_settings& before,
-                                               const update_group& change) {
+                                               const local_group_update& change) {
   auto problem = problem_in_attributes(change.attributes);
   if (problem.empty() && change.settings) problem = problem_in_settings(*change.settings);
   if (!problem.empty())
@@ -159,23 +159,15 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   return result;
 }
 
-update_group replacement_of(const group_name& group, const group_settings& before,
-                            const group_settings& wanted) {
-  update_group result{.group = group,
-                      .settings = wanted,
-                      .attributes = {wanted.attributes.begin(), wanted.attributes.end()},
-                      .request_modes = wanted.request_modes,
-                      .revision = wanted.revision};
+local_group_update replacement_of(const group_name& group, const group_settings& before,
+                                  const group_settings& wanted) {
+  local_group_update result{
+    {.group = group, .attributes = {wanted.attributes.begin(), wanted.attributes.end()}},
+    wanted,
+    wanted.request_modes};
+  result.revision = wanted.revision;
   for (const auto& [name, value] : before.attributes)
     result.attributes.try_emplace(name);
-  return result;
-}
-
-update_group update_of(const configure_group& change) {
-  update_group result{change.group, change.retry_times_max, change.consume_enable};
-  result.consume_orderly = change.consume_orderly;
-  for (const auto& [name, value] : change.attributes)
-    result.attributes[name] = value.empty() ? std::nullopt : std::optional{value};
   return result;
 }
 

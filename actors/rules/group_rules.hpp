@@ -6,17 +6,15 @@
 
 #include "messages/admin.hpp"
 #include "messages/codec/lane_json.hpp"
+#include "messages/group_settings.hpp"
 
 namespace cafmq {
 
-struct configure_group;
-struct update_group;
+struct local_group_update;
 
 /// The settings after `change`. Error: invalid_parameter, for one that the broker could not obey.
 caf::expected<group_settings> changed_settings(const group_settings& before,
-                                               const update_group& change);
-
-update_group update_of(const configure_group& change);
+                                               const local_group_update& change);
 
 /// The wait of a message that was retried this often before (RocketMQ: RetryPolicy.java); nothing
 /// if the group has no policy of its own.
@@ -44,8 +42,8 @@ std::optional<lane_definition> lane_in(const group_settings& settings);
 group_settings settings_for_new_lane(group_settings parent);
 
 /// The change that gives a group the settings that it has on another broker.
-update_group replacement_of(const group_name& group, const group_settings& before,
-                            const group_settings& wanted);
+local_group_update replacement_of(const group_name& group, const group_settings& before,
+                                  const group_settings& wanted);
 
 inline void add_counts(message_counts& to, const message_counts& more) {
   to = {to.minute + more.minute, to.hour + more.hour, to.day + more.day, to.total + more.total};

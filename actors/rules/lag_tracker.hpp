@@ -9,7 +9,7 @@
 #include "actors/rules/lane_family.hpp"
 #include "actors/rules/published_group.hpp"
 #include "messages/admin/lag_report.hpp"
-#include "messages/lag.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 

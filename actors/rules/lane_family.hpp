@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "actors/rules/group_rules.hpp"
-#include "messages/admin.hpp"
 #include "messages/filter/property_filter.hpp"
+#include "messages/local_reads.hpp"
+#include "messages/queue_position.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/groups.hpp"
+#include "messages/group_settings.hpp"
 #include "messages/lite.hpp"
 #include "messages/topic.hpp"
 

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "messages/figures.hpp"
 #include "messages/ids.hpp"
 
 // Which master should move so that the machines have equal numbers of masters.

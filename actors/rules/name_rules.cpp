@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include "config/broker_config.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
@@ -91,7 +92,7 @@ std::vector<topic_config> system_topics(const broker_config& config) {
     make_topic(trace_topic, 1),
     make_topic(timer_topic, 1),
     make_topic(timer_marks_topic, 1),
-    make_topic(metadata_topic, 1, 0), // closed also at replicas of earlier releases
+    make_topic(metadata_topic, 1, 0), // closed to clients
   };
   if (config.auto_create_topic_enable)
     result.push_back(make_topic(auto_create_topic_key,

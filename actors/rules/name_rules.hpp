@@ -3,12 +3,13 @@
 #include <string_view>
 #include <vector>
 
-#include "config/broker_config.hpp"
 #include "messages/ids.hpp"
 #include "messages/names.hpp"
 #include "messages/topic.hpp"
 
 namespace cafmq {
+
+struct broker_config;
 
 // Names that mean something to brokers and tools (RocketMQ: TopicValidator.java).
 

@@ -3,9 +3,9 @@
 #include <caf/error.hpp>
 #include <variant>
 
-#include "messages/consuming.hpp"
 #include "messages/group_target.hpp"
 #include "messages/groups.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 

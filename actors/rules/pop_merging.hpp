@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
 
 namespace cafmq {
 

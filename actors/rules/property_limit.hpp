@@ -6,6 +6,7 @@
 
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
+#include "messages/message.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {

@@ -6,8 +6,8 @@
 #include <set>
 
 #include "actors/rules/published_queue.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/group_description.hpp"
+#include "messages/log_extent.hpp"
 
 namespace cafmq {
 

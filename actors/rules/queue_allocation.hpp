@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "actors/rules/group_member.hpp"
-#include "messages/groups.hpp"
 #include "messages/ids.hpp"
 #include "messages/message.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq {
 

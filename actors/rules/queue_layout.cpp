@@ -8,6 +8,7 @@
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq {
 

@@ -8,12 +8,13 @@
 #include <vector>
 
 #include "messages/codec/layout_json.hpp"
-#include "messages/consuming.hpp"
 #include "messages/topic.hpp"
 
 // The rules of decision 0031.
 
 namespace cafmq {
+
+struct queue_route;
 
 /// It grows with each change of any share.
 std::int64_t version_of(const queue_layout& layout);

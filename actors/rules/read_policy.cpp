@@ -13,7 +13,7 @@ namespace cafmq {
 
 namespace {
 
-bool is_for_consumer(const pull_messages& pull) {
+bool is_for_consumer(const local_pull& pull) {
   return pull.purpose == pull_purpose::consume || pull.purpose == pull_purpose::probe;
 }
 
@@ -24,7 +24,7 @@ bool is_filter_refused(const read_facts& facts, const group_name& group,
          && !facts.family->admits(group, facts.topic, filter);
 }
 
-void add_lanes(read_policy& policy, const read_facts& facts, const pull_messages& pull) {
+void add_lanes(read_policy& policy, const read_facts& facts, const local_pull& pull) {
   const auto& family = *facts.family;
   if (is_for_consumer(pull) && family.hands_over(pull.group, pull.topic)) policy.is_held = true;
   if (!is_split_by_lanes(pull.topic, facts.config)) return;
@@ -49,7 +49,7 @@ void add_lanes(read_policy& policy, const read_facts& facts, const pull_messages
 }
 
 /// Only consumers that pop or lock their queues keep any order.
-void add_layout(read_policy& policy, const read_facts& facts, const pull_messages& pull) {
+void add_layout(read_policy& policy, const read_facts& facts, const local_pull& pull) {
   policy.keeps_order =
     !is_for_consumer(pull) || (facts.group != nullptr && facts.group->observed.is_ordered);
   if (!policy.keeps_order) return;
@@ -96,7 +96,7 @@ bool is_split_by_lanes(const topic_name& topic, const broker_config& config) {
   return is_of_applications(topic, config) && !topic.value.starts_with(light_prefix);
 }
 
-read_policy policy_for(const read_facts& facts, const pull_messages& pull) {
+read_policy policy_for(const read_facts& facts, const local_pull& pull) {
   auto policy = basic_policy(facts, is_for_consumer(pull));
   policy.is_following = facts.is_following;
   if (const auto* group = facts.group; group != nullptr && facts.config.slave_read_enable
@@ -111,7 +111,7 @@ read_policy policy_for(const read_facts& facts, const pull_messages& pull) {
   return policy;
 }
 
-read_policy policy_for(const read_facts& facts, const pop_messages& pop) {
+read_policy policy_for(const read_facts& facts, const local_pop& pop) {
   auto policy = basic_policy(facts, pop.purpose == pop_purpose::take && !pop.is_handover);
   policy.is_held = facts.lacks_groups
                    || (facts.family
@@ -126,7 +126,7 @@ bool changes_reads(const group_settings& before, const group_settings& after) {
          || rate_limit_of(before) != rate_limit_of(after);
 }
 
-void apply_policy(const read_policy& policy, pull_messages& pull) {
+void apply_policy(const read_policy& policy, local_pull& pull) {
   // What a pull brings is in memory as a whole, here and at the client.
   pull.count_max = std::min(pull.count_max, pull_count_limit);
   pull.bytes_max = std::min(pull.bytes_max, pull_bytes_limit);
@@ -135,7 +135,7 @@ void apply_policy(const read_policy& policy, pull_messages& pull) {
   if (policy.selects) pull.selects = policy.selects;
 }
 
-void apply_policy(const read_policy& policy, const pull_messages& pull, pulled_messages& found) {
+void apply_policy(const read_policy& policy, const local_pull& pull, pulled_messages& found) {
   if (const auto& replicas = policy.replicas)
     found.suggested_member = found.suggested_member == 0 ? replicas->usual : replicas->slow;
   // A slave's queue can end before the master's or begin after it. Moving the consumer to these
@@ -151,7 +151,7 @@ queue_offset barrier_offset(const read_barrier& barrier, const pulled_messages& 
 }
 
 std::optional<std::size_t> barrier_within(const read_policy& policy, std::size_t first,
-                                          const pull_messages& pull, const pulled_messages& found) {
+                                          const local_pull& pull, const pulled_messages& found) {
   if (found.status == pull_status::offset_illegal) return std::nullopt;
   for (auto i = first; i < policy.barriers.size(); ++i)
     if (const auto at = barrier_offset(policy.barriers[i], found);
@@ -160,7 +160,7 @@ std::optional<std::size_t> barrier_within(const read_policy& policy, std::size_t
   return std::nullopt;
 }
 
-bool wait_at_barrier(queue_offset at, const unfinished_messages& earlier, const pull_messages& pull,
+bool wait_at_barrier(queue_offset at, const unfinished_messages& earlier, const local_pull& pull,
                      pulled_messages& found) {
   if (earlier.empty()) return false;
   if (earlier.may_be_any || is_for_consumer(pull)) {
@@ -175,7 +175,7 @@ bool wait_at_barrier(queue_offset at, const unfinished_messages& earlier, const 
   return false;
 }
 
-pulled_messages nothing_yet(const pull_messages& pull) {
+pulled_messages nothing_yet(const local_pull& pull) {
   pulled_messages result;
   result.next = result.max = pull.from;
   result.history = pull.history;

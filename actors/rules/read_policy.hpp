@@ -9,7 +9,6 @@
 #include "actors/rules/lane_family.hpp"
 #include "actors/rules/queue_layout.hpp"
 #include "config/broker_config.hpp"
-#include "messages/popping.hpp"
 
 // What a group gets next, and when. It holds for the pulls and pops of its consumers, and for what
 // the group reads to serve pops.
@@ -76,28 +75,28 @@ struct read_policy {
 bool is_split_by_lanes(const topic_name& topic, const broker_config& config);
 
 /// For a consumer's pull, or a read of its group. It checks no permission.
-read_policy policy_for(const read_facts& facts, const pull_messages& pull);
+read_policy policy_for(const read_facts& facts, const local_pull& pull);
 /// Whether and how fast a pop is served. Its messages are selected by the group's reads.
-read_policy policy_for(const read_facts& facts, const pop_messages& pop);
+read_policy policy_for(const read_facts& facts, const local_pop& pop);
 /// Whether the settings differ in anything that a waiting request must obey at once.
 bool changes_reads(const group_settings& before, const group_settings& after);
 
 /// Makes the request that the queue gets.
-void apply_policy(const read_policy& policy, pull_messages& pull);
+void apply_policy(const read_policy& policy, local_pull& pull);
 /// Completes the response of the queue.
-void apply_policy(const read_policy& policy, const pull_messages& pull, pulled_messages& found);
+void apply_policy(const read_policy& policy, const local_pull& pull, pulled_messages& found);
 
 /// A layout's barrier moves with the start of its queue, because other queues can expire later.
 queue_offset barrier_offset(const read_barrier& barrier, const pulled_messages& found);
 /// The index of the first barrier from `first` on that lies within the response.
 std::optional<std::size_t> barrier_within(const read_policy& policy, std::size_t first,
-                                          const pull_messages& pull, const pulled_messages& found);
+                                          const local_pull& pull, const pulled_messages& found);
 /// Keeps back what must wait for `earlier`. A group that pops can pass over message groups, and a
 /// pull ends at the barrier. True: the response was cut.
-bool wait_at_barrier(queue_offset at, const unfinished_messages& earlier, const pull_messages& pull,
+bool wait_at_barrier(queue_offset at, const unfinished_messages& earlier, const local_pull& pull,
                      pulled_messages& found);
 
 /// A response that makes the consumer ask again.
-pulled_messages nothing_yet(const pull_messages& pull);
+pulled_messages nothing_yet(const local_pull& pull);
 
 } // namespace cafmq

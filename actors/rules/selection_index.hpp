@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
+#include "messages/lag.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 

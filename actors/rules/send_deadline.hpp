@@ -3,13 +3,13 @@
 #include <chrono>
 
 #include "messages/errors.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
 /// Error: system_busy, if the sender has stopped waiting. `timeout` counts from the broker's
 /// receipt of a batch without a deadline of its own; 0: there is none.
-inline caf::error check_deadline(const send_batch& batch, std::chrono::steady_clock::time_point now,
+inline caf::error check_deadline(const local_send& batch, std::chrono::steady_clock::time_point now,
                                  std::chrono::milliseconds timeout = {}) {
   constexpr std::chrono::steady_clock::time_point unset;
   const bool is_late = batch.deadline != unset ? now > batch.deadline

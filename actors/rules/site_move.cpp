@@ -102,8 +102,7 @@ void ask_for_handover(const site_view& all, const site_view& name, move_mode mod
   const auto* master = master_in(name.other, to.broker);
   const auto lag = least_lag(name);
   const auto& problem = best_learner(name)->problem;
-  const bool waits =
-    mode == move_mode::patient && split_problems(*best_learner(name)).replication.empty();
+  const bool waits = mode == move_mode::patient && best_learner(name)->problem.empty();
   if (master == nullptr) {
     to.awaited = "no master of the other site responds";
   } else if (best_learner(name)->role.is_active) {
@@ -164,7 +163,6 @@ std::vector<site_replica> merged(const std::vector<site_listing>& listings) {
   for (const auto& listing : listings)
     for (const auto* some : {&listing.replicas, &listing.others})
       for (const auto& one : *some) {
-        if (is_name_placeholder(one)) continue;
         auto& known = freshest.try_emplace({one.site, one.broker, one.member}, one).first->second;
         if (one.silent_ms < known.silent_ms) known = one;
       }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/planted_bug.hpp"
+#include "messages/controlling.hpp"
 
 namespace cafmq {
 
@@ -38,14 +39,14 @@ wall_time_ms last_choice(const std::vector<site_replica>& site, const broker_nam
   wall_time_ms result = 0;
   for (const auto& one : site)
     if (one.broker == broker && one.role.is_active && one.role.generation >= generation)
-      result = std::max(result, chosen_at(one.role));
+      result = std::max(result, one.role.chosen_at);
   return result;
 }
 
 /// A learner keeps the active site's time, so that its own is later whatever the clocks say.
 wall_time_ms known_choice(const site_replica& self, const site_view& sites) {
-  return std::max(chosen_at(self.role), last_choice(self.role.is_active ? sites.own : sites.other,
-                                                    self.broker, self.role.generation));
+  return std::max(self.role.chosen_at, last_choice(self.role.is_active ? sites.own : sites.other,
+                                                   self.broker, self.role.generation));
 }
 
 bool has_log_of(const std::vector<site_replica>& site, const broker_name& broker) {
@@ -76,7 +77,7 @@ std::optional<site_step> step_over_abandoned(const site_replica& self, const sit
 site_step step_after_other_names(const site_replica& self, site_view sites) {
   const auto own = known_choice(self, sites);
   std::erase_if(sites.other, [&](const site_replica& one) {
-    return one.role.is_active && chosen_at(one.role) > 0 && chosen_at(one.role) < own;
+    return one.role.is_active && one.role.chosen_at > 0 && one.role.chosen_at < own;
   });
   const auto newest = newest_move_in(sites);
   const bool has_learner = std::ranges::any_of(sites.other, [&](const site_replica& one) {
@@ -102,7 +103,7 @@ site_step step_from_peers(const site_replica& self, const site_view& sites) {
   if (peer != nullptr && peer->role.generation > std::max(own, of_rival)) {
     const bool hands_over = self.is_master && !peer->role.is_active;
     return {hands_over ? site_step::kind::hand_over : site_step::kind::adopt,
-            with_choice({peer->role.generation, peer->role.is_active}, chosen_at(peer->role))};
+            with_choice({peer->role.generation, peer->role.is_active}, peer->role.chosen_at)};
   }
   const bool is_taken_over =
     self.role.handover.epoch > 0 && master_in(sites.other, self.broker, own) != nullptr;
@@ -161,48 +162,27 @@ log_position copied_by(const std::vector<site_replica>& learners, std::int64_t g
   return result;
 }
 
-wall_time_ms chosen_at(const site_role& role) {
-  return role.handover.epoch == 0 ? role.handover.log_end.value : 0;
-}
-
-site_role with_choice(site_role role, wall_time_ms time) {
-  assert(role.handover.epoch == 0);
-  role.handover.log_end.value = time;
-  return role;
-}
-
 wall_time_ms next_choice(const site_replica& self, const site_view& sites, wall_time_ms now) {
-  auto known = chosen_at(self.role);
+  auto known = self.role.chosen_at;
   for (const auto* site : {&sites.own, &sites.other})
     for (const auto& one : *site)
-      known = std::max(known, chosen_at(one.role));
+      known = std::max(known, one.role.chosen_at);
   return std::max(now, std::min<wall_time_ms>(known, INT64_MAX - 1) + 1);
 }
 
 bool is_overruled(const site_replica& self, const site_view& sites) {
   const auto* rival = master_in(sites.other, self.broker);
   const auto own = known_choice(self, sites);
-  return rival != nullptr && own > 0 && chosen_at(rival->role) > own;
+  return rival != nullptr && own > 0 && rival->role.chosen_at > own;
 }
 
 bool is_wiped(const site_replica& self, const site_view& sites) {
   return would_begin_empty(self, sites) && has_log_of(sites.other, self.broker);
 }
 
-learner_problems split_problems(const site_replica& learner) {
-  const auto& text = learner.problem;
-  const auto store_size = -std::int64_t{learner.configured_replicas_min};
-  if (store_size <= 0 || store_size > std::ssize(text)) return {text, {}};
-  const auto start = text.size() - static_cast<std::size_t>(store_size);
-  constexpr auto separator = std::string_view{"; "}.size();
-  return {text.substr(0, start - std::min(start, separator)), text.substr(start)};
-}
-
-void add_store_problem(site_replica& learner, const std::string& text) {
-  auto [replication, store] = split_problems(learner);
-  store += (store.empty() ? "" : "; ") + text;
-  learner.problem = replication + (replication.empty() ? "" : "; ") + store;
-  learner.configured_replicas_min = -static_cast<std::int32_t>(store.size());
+std::string problems_of(const site_replica& one) {
+  const bool has_both = !one.problem.empty() && !one.store_problem.empty();
+  return one.problem + (has_both ? "; " : "") + one.store_problem;
 }
 
 bool may_be_wiped(const site_replica& self, const site_view& sites) {
@@ -275,7 +255,7 @@ site_step next_step(const site_replica& self, const site_view& sites, bool has_c
   if (auto step = step_over_abandoned(self, sites)) return *step;
   if (auto step = step_from_peers(self, sites); step.what != site_step::kind::stay) return step;
   if (const auto time = known_choice(self, sites);
-      self.role.handover.epoch == 0 && time > chosen_at(self.role))
+      self.role.handover.epoch == 0 && time > self.role.chosen_at)
     return {site_step::kind::record, with_choice(self.role, time)};
   if (!self.role.is_active) {
     const auto* former = handover_in(sites.other, self.broker, self.role.generation);

@@ -30,30 +30,13 @@ std::int64_t lag_ms_of(const site_replica& learner);
 /// How far one of these learners has the log of `generation`.
 log_position copied_by(const std::vector<site_replica>& learners, std::int64_t generation);
 
-/// Sites that are forced while they are apart cannot count each other's generations, so a role also
-/// says when the active site was chosen; 0: unknown. It lies in a field that a role without a
-/// handover does not use, because the wire message is released.
-wall_time_ms chosen_at(const site_role& role);
-/// Pre: `role` has no handover.
-site_role with_choice(site_role role, wall_time_ms time);
-
-/// The parts of a learner's `site_replica::problem`.
-struct learner_problems {
-  std::string replication;
-  std::string store;
-};
-learner_problems split_problems(const site_replica& learner);
-/// The size of the store's part travels, negated, in `configured_replicas_min`. All releases read
-/// that field only of a master. It goes behind the problem of replication in `learner.problem`, if
-/// any.
-void add_store_problem(site_replica& learner, const std::string& text);
-
-/// In a list of `others`, this stands for a broker name that the standby needs a learner of. It has
-/// no site and is not a learner, so release 1.3 ignores it.
-inline site_replica name_placeholder(const broker_name& broker) {
-  return {.broker = broker, .role = {-1, true}, .silent_ms = site_silence_ms};
+inline site_role with_choice(site_role role, wall_time_ms time) {
+  role.chosen_at = time;
+  return role;
 }
-inline bool is_name_placeholder(const site_replica& one) { return one.role.generation < 0; }
+
+/// Both of its problems in one text.
+std::string problems_of(const site_replica& one);
 
 /// What is known of both sites, seen from one.
 struct site_view {
@@ -71,9 +54,6 @@ bool is_overruled(const site_replica& self, const site_view& sites);
 bool is_wiped(const site_replica& self, const site_view& sites);
 /// Whether this site's stores of a broker name are empty, and those of the other site are unknown.
 bool may_be_wiped(const site_replica& self, const site_view& sites);
-/// The `site_replica::lag_ms` of a replica that waits for this reason. All releases take a negative
-/// lag for an unknown one.
-inline constexpr std::int64_t awaited_site_lag = -2;
 
 struct newest_move {
   std::int64_t generation = 0;
@@ -87,7 +67,7 @@ bool is_standby(const std::vector<site_replica>& site);
 
 /// The same from a listing of all names, also while no replica runs.
 inline bool is_standby_listing(const site_listing& all) {
-  return is_standby(all.replicas) || !all.master.empty();
+  return is_standby(all.replicas) || !all.standby_site.empty();
 }
 
 /// The running master of this name that a learner of `generation` follows; null: there is none.

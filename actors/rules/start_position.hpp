@@ -1,7 +1,6 @@
 #pragma once
-
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq {
 

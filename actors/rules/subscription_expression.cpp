@@ -7,6 +7,7 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/message.hpp"
+#include "messages/message_filter.hpp"
 
 namespace cafmq {
 

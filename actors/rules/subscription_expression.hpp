@@ -5,10 +5,11 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq {
+
+struct message_filter;
 
 /// Which messages of a topic a consumer wants: `*` or nothing for all, else tags joined by `||`
 /// (RocketMQ: FilterAPI.buildSubscriptionData), or a condition on the properties. Brokers compare

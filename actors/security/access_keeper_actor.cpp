@@ -18,18 +18,19 @@
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::gateway {
 
 // Reminders to itself.
 struct look_at_file {}; ///< has plain_acl.yml changed?
-struct exchange_users {};
+struct exchange_due {};
 struct leases_ended {};
 
 } // namespace cafmq::gateway
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::look_at_file)
-CAFMQ_LOCAL_MESSAGE(cafmq::gateway::exchange_users)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::exchange_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::leases_ended)
 
 namespace cafmq::gateway {
@@ -58,8 +59,8 @@ struct keeper_state {
   std::multimap<granted_leases::time_point, std::function<void()>> after_leases;
 };
 
-using keeper_inbox = extended_handle<access_keeper_handle, void(look_at_file), void(exchange_users),
-                                     void(leases_ended)>;
+using keeper_inbox =
+  extended_handle<access_keeper_handle, void(look_at_file), void(exchange_due), void(leases_ended)>;
 using keeper_pointer = keeper_inbox::stateful_pointer<keeper_state>;
 using answer_promise = caf::typed_response_promise<access_answer>;
 
@@ -75,7 +76,9 @@ std::string listed(const std::vector<std::string>& parts) {
 }
 
 /// Responds when no proxy uses other users than this broker has now.
-void respond_in_effect(keeper_pointer self, answer_promise promise, access_answer answer) {
+template <class Response>
+void respond_in_effect(keeper_pointer self, caf::typed_response_promise<Response> promise,
+                       Response answer) {
   auto& state = self->state;
   const auto due = state.leases.stale_until(state.store->desk()->rules());
   const auto now = self->clock().now();
@@ -89,8 +92,8 @@ void respond_in_effect(keeper_pointer self, answer_promise promise, access_answe
 /// Fetches what the other brokers know, and sends them the table while changes are unconfirmed.
 void run_exchange(keeper_pointer self, const user_exchange::on_result& done) {
   auto& state = self->state;
-  auto request = users_exchange(state.exchange->position().cluster, state.store->digest(),
-                                state.unconfirmed.empty() ? std::string{} : state.store->text());
+  exchange_users request{state.exchange->position().cluster, state.store->digest(),
+                         state.unconfirmed.empty() ? std::string{} : state.store->text()};
   const auto changes = state.store->change_count();
   state.exchange->run(std::move(request), [=](const exchange_result& result) {
     auto& keeper = self->state;
@@ -106,19 +109,23 @@ void exchange_periodically(keeper_pointer self) {
   run_exchange(self, [=](const exchange_result& result) {
     const bool is_complete = result.is_registered && result.failures.empty();
     self->delayed_send(self, is_complete ? between_exchanges : after_failed_exchange,
-                       exchange_users{});
+                       exchange_due{});
   });
 }
 
-access_answer answer_peer(keeper_state& state, const access_request& request) {
-  const auto& here = state.exchange->position();
-  if (field_of(request, "cluster") != here.cluster)
-    return failure(response_code::system_error, "it belongs to cluster " + here.cluster);
-  auto& store = *state.store;
-  if (const auto problem = request.body.empty() ? caf::error{} : store.merge(request.body))
-    return failure(response_code::system_error, sentence(problem));
-  return {0, replica_name(here.broker, here.member),
-          field_of(request, "digest") == store.digest() ? std::string{} : store.text()};
+caf::result<users_exchanged> answer_peer(keeper_pointer self, const exchange_users& request) {
+  const auto& here = self->state.exchange->position();
+  if (request.cluster != here.cluster)
+    return make_error(errc::invalid_parameter, "it belongs to cluster " + here.cluster);
+  auto& store = *self->state.store;
+  if (const auto problem = request.table.empty() ? caf::error{} : store.merge(request.table))
+    return make_error(errc::system_error, sentence(problem));
+  auto promise = self->make_response_promise<users_exchanged>();
+  respond_in_effect(
+    self, promise,
+    users_exchanged{replica_name(here.broker, here.member),
+                    request.digest == store.digest() ? std::string{} : store.text()});
+  return promise;
 }
 
 // -- requests of clients ----------------------------------------------------------------------
@@ -129,13 +136,17 @@ struct user_change {
   answer_promise promise;
 };
 
+audit::origin origin_of(const access_caller& caller) {
+  return {caller.user, caller.host, caller.port};
+}
+
 void log_change(keeper_pointer self, const user_change& change, const std::string& action,
                 const std::string& outcome) {
   if (action.empty()) return;
   if (audit::is_from_other_node(self->system(), change.sender))
     audit::native_change(self->system(), change.sender, action, outcome);
   else
-    audit::change(caller_of(change.request).origin, action, outcome);
+    audit::change(origin_of(change.request.caller), action, outcome);
 }
 
 access_answer answer_of(const std::string& user, const exchange_result& result) {
@@ -148,11 +159,10 @@ access_answer answer_of(const std::string& user, const exchange_result& result) 
     return failure(response_code::system_error,
                    why + "; it is in effect here and is sent again. Repeat the command to confirm");
   }
-  if (result.outdated.empty()) return {};
-  const auto warning = "change user " + user
-                       + " also at the brokers whose version does not "
-                         "replicate users: "
-                       + listed(result.outdated);
+  if (result.apache.empty()) return {};
+  const auto warning =
+    "change user " + user
+    + " also at Apache's brokers, which do not replicate users: " + listed(result.apache);
   log::warn("users-not-replicated", warning);
   return {0, warning, {}};
 }
@@ -194,10 +204,10 @@ void catch_up_and_apply(keeper_pointer self, user_change change) {
 
 caf::result<access_answer> take_change(keeper_pointer self, access_request request) {
   const auto sender = self->current_sender();
-  const auto caller = caller_of(request);
+  const auto& caller = request.caller;
   if (!caller.is_super && !audit::is_from_other_node(self->system(), sender))
     if (const auto why = check_for_normal_user(self->state.store->stored_users(), request)) {
-      audit::refusal(self->clock().now(), caller.origin, why);
+      audit::refusal(self->clock().now(), origin_of(caller), why);
       return failure(response_code::no_permission, sentence(why));
     }
   auto promise = self->make_response_promise<access_answer>();
@@ -209,39 +219,35 @@ caf::result<access_answer> take_change(keeper_pointer self, access_request reque
   return promise;
 }
 
-access_answer check_signature(keeper_state& state, const access_request& check) {
-  const auto request = checked_request(check);
-  const auto from = ip_address::parse(caller_of(check).origin.host).value_or(ip_address{});
+signature_checked check_client(keeper_state& state, const check_signature& check) {
+  remoting::command request;
+  request.body = check.body;
+  for (const auto& [name, value] : check.fields)
+    request.fields.emplace_back(name, value);
+  const auto from = ip_address::parse(check.client_host).value_or(ip_address{});
   const auto who =
     principal::authenticate(state.store->desk()->rules(), credentials_of(request, from));
-  if (!who) return failure(response_code::no_permission, sentence(who.error()));
+  if (!who) return {.refusal = sentence(who.error())};
   const auto& cluster = state.exchange->position().cluster;
-  const topic_name topic{field_of(check, "topic")};
-  const auto why = topic.value.empty() ? authorize(*who, cluster, administer_broker{})
-                                       : authorize(*who, cluster, delete_topic{topic});
-  if (why) return failure(response_code::no_permission, sentence(why));
-  return {0, std::string{who->name()}, {}};
+  const auto why = check.topic.value.empty() ? authorize(*who, cluster, administer_broker{})
+                                             : authorize(*who, cluster, delete_topic{check.topic});
+  if (why) return {.refusal = sentence(why)};
+  return {std::string{who->name()}};
+}
+
+access_rules lease_rules(keeper_pointer self, const get_access_rules& request) {
+  const auto rules = self->state.store->desk()->rules();
+  self->state.leases.grant(rules, self->clock().now());
+  return share_rules(request, rules, self->state.shared);
+}
+
+caf::result<users_exchanged> catch_up(keeper_pointer self) {
+  auto promise = self->make_response_promise<users_exchanged>();
+  run_exchange(self, [=](const exchange_result&) mutable { promise.deliver(users_exchanged{}); });
+  return promise;
 }
 
 caf::result<access_answer> serve(keeper_pointer self, access_request& request) {
-  if (request.code == share_rules_code) {
-    const auto rules = self->state.store->desk()->rules();
-    if (wants_lease(request)) self->state.leases.grant(rules, self->clock().now());
-    return share_rules(request, rules, self->state.shared);
-  }
-  switch (static_cast<internal_code>(request.code)) {
-    case internal_code::exchange_users: {
-      auto promise = self->make_response_promise<access_answer>();
-      respond_in_effect(self, promise, answer_peer(self->state, request));
-      return promise;
-    }
-    case internal_code::check_signature: return check_signature(self->state, request);
-    case internal_code::catch_up: {
-      auto promise = self->make_response_promise<access_answer>();
-      run_exchange(self, [=](const exchange_result&) mutable { promise.deliver(access_answer{}); });
-      return promise;
-    }
-  }
   if (is_change(request)) return take_change(self, std::move(request));
   return self->state.store->query(request);
 }
@@ -254,15 +260,19 @@ keeper_inbox::behavior_type keeper(keeper_pointer self, const std::shared_ptr<us
   self->state.exchange.emplace(self, std::move(position),
                                [store](const std::string& text) { return store->merge(text); });
   self->delayed_send(self, between_looks, look_at_file{});
-  self->delayed_send(self, after_failed_exchange, exchange_users{});
+  self->delayed_send(self, after_failed_exchange, exchange_due{});
   return {
     [=](access_request& request) { return serve(self, request); },
+    [=](const exchange_users& request) { return answer_peer(self, request); },
+    [=](const check_signature& request) { return check_client(self->state, request); },
+    [=](const get_access_rules& request) { return lease_rules(self, request); },
+    [=](catch_up_users) { return catch_up(self); },
     [=](look_at_file reminder) {
       self->state.store->look_at_files();
       audit::report_omitted(self->clock().now());
       self->delayed_send(self, between_looks, reminder);
     },
-    [=](exchange_users) { exchange_periodically(self); },
+    [=](exchange_due) { exchange_periodically(self); },
     [=](leases_ended) { // each waiting response has a reminder, and they come in this order
       auto& waiting = self->state.after_leases;
       waiting.extract(waiting.begin()).mapped()();
@@ -281,7 +291,7 @@ caf::expected<access_keeper> spawn_access_keeper(caf::actor_system& system,
   const auto handle = parts.where == placement::own_thread
                         ? system.spawn<caf::detached>(keeper, store, parts.position, parts.clock)
                         : system.spawn(keeper, store, parts.position, parts.clock);
-  return access_keeper{caf::actor_cast<access_keeper_handle>(handle), std::move(desk)};
+  return access_keeper{handle, std::move(desk)};
 }
 
 } // namespace cafmq::gateway

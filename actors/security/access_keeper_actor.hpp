@@ -10,6 +10,7 @@
 #include "actors/security/user_store.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/errors.hpp"
+#include "messages/handles/users.hpp"
 
 namespace cafmq::gateway {
 

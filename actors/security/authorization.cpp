@@ -8,7 +8,7 @@
 #include "messages/codec/trace_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
-#include "messages/server_messages.hpp"
+#include "messages/wire/all_messages.hpp"
 
 namespace cafmq::gateway {
 
@@ -115,7 +115,7 @@ bool is_open_to_all(const access_need& need, std::string_view cluster) {
 
 } // namespace
 
-#define CAFMQ_NEEDS(name, reply, to, needed, how, from, permission)                                \
+#define CAFMQ_NEEDS(name, reply, to, how, from, permission)                                        \
   static_assert(is_enforced(request_receiver::to, request_senders::from, #permission));            \
   CAFMQ_IF_SENT_BY_##from(                                                                         \
     access_needs needs_of([[maybe_unused]] const name& x) { return permission; })

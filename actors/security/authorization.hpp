@@ -5,16 +5,24 @@
 #include <vector>
 
 #include "actors/security/principal.hpp"
-#include "messages/admin.hpp"
-#include "messages/consuming.hpp"
-#include "messages/controlling.hpp"
 #include "messages/group_target.hpp"
-#include "messages/groups.hpp"
-#include "messages/lite.hpp"
-#include "messages/popping.hpp"
-#include "messages/producing.hpp"
-#include "messages/request_table.hpp"
-#include "messages/transactions.hpp"
+#include "messages/requests/all_requests.hpp"
+
+namespace cafmq {
+struct send_batch;
+struct join_producer_group;
+struct leave_producer_group;
+struct pull_messages;
+struct sync_lite_topics;
+struct reclaim_popped;
+struct lock_queues;
+struct unlock_queues;
+struct release_queues;
+struct fetch_offsets;
+struct commit_offsets;
+struct get_queue_bounds;
+struct search_offset;
+} // namespace cafmq
 
 // Authorization sees the decoded operation, never a protocol's request: what is checked is what
 // the broker executes. Most operations are messages of the broker; the others are declared here.
@@ -53,11 +61,10 @@ struct administer_broker {};
 /// An operation needs all of these. Empty: any authenticated user may.
 using access_needs = std::vector<access_need>;
 
-// The requests that the table lets users send. `pop_messages` also stands for `pop_lite`.
+// The requests that the table lets users send.
 #define CAFMQ_IF_SENT_BY_users(...) __VA_ARGS__
 #define CAFMQ_IF_SENT_BY_anyone(...)
-#define CAFMQ_IF_SENT_BY_nodes(...)
-#define CAFMQ_NEEDS(name, reply, to, needed, how, from, permission)                                \
+#define CAFMQ_NEEDS(name, reply, to, how, from, permission)                                        \
   CAFMQ_IF_SENT_BY_##from(access_needs needs_of(const name&);)
 CAFMQ_REQUESTS(CAFMQ_NEEDS)
 #undef CAFMQ_NEEDS

@@ -3,7 +3,6 @@
 #include <string_view>
 
 #include "actors/security/principal.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/consuming.hpp"

@@ -7,17 +7,13 @@
 #include <string>
 
 #include "messages/access.hpp"
-#include "messages/admin/users.hpp"
+#include "messages/user_exchange.hpp"
 
 // A proxy authenticates its clients with the users of the broker that serves the request. It may
 // use them for the time of a lease, and the broker confirms a change only when the leases on the
-// former users have ended. A broker of an earlier release grants none, and is asked before each
-// batch.
+// former users have ended.
 
 namespace cafmq::gateway {
-
-/// Of the `access_request`, beside those in `internal_code`. Clients cannot send it.
-inline constexpr std::int32_t share_rules_code = 30'111;
 
 /// The proxy counts it from its request, the broker from its response.
 inline constexpr std::chrono::milliseconds rules_lease{250};
@@ -27,12 +23,6 @@ struct shared_rules {
   std::shared_ptr<const access_list> rules{}; ///< null: none are known yet
   std::string digest{};
 };
-
-/// The request of a proxy that has `known`.
-access_request ask_for_rules(const shared_rules& known);
-/// Of such a request, and of its response.
-bool wants_lease(const access_request& request);
-bool grants_lease(const access_answer& answer);
 
 /// The leases that a broker has granted.
 class granted_leases {
@@ -49,12 +39,11 @@ private:
   time_point former_until_ = time_point::min();
 };
 
-/// The broker's response: the digest as remark, and the rules unless the proxy has them. `last`
-/// saves computing the digest of the same rules again.
-access_answer share_rules(const access_request& request, std::shared_ptr<const access_list> rules,
-                          shared_rules& last);
+/// The broker's response. `last` saves computing the digest of the same rules again.
+access_rules share_rules(const get_access_rules& request, std::shared_ptr<const access_list> rules,
+                         shared_rules& last);
 
-/// Error: not_supported, from a broker of an earlier version or for a malformed response.
-caf::expected<shared_rules> rules_in(const access_answer& answer, const shared_rules& known);
+/// What a proxy has after this response to its request with `known`.
+shared_rules rules_in(const access_rules& response, const shared_rules& known);
 
 } // namespace cafmq::gateway

@@ -75,24 +75,21 @@ void user_exchange::find_peers(const shared_result& result, const std::function<
 }
 
 void user_exchange::take_answer(const std::string& address, const std::string& broker,
-                                const caf::expected<access_answer>& answer,
+                                const caf::expected<users_exchanged>& answer,
                                 exchange_result& result) const {
   const auto peer = "broker " + broker + " at " + address;
   const bool has_no_users = !answer && code_of(answer.error()) == errc::no_permission;
-  const bool is_outdated =
-    answer && answer->code == static_cast<std::int32_t>(remoting::response_code::invalid_parameter);
-  if (is_outdated) result.outdated.push_back(peer);
-  if (is_outdated || has_no_users) {
+  const bool is_apache = !answer && code_of(answer.error()) == errc::not_supported;
+  if (is_apache) result.apache.push_back(peer);
+  if (is_apache || has_no_users) {
     if (broker == position_.broker) ++result.exempt_replicas;
     return;
   }
-  if (!answer || answer->code != 0)
-    return result.failures.push_back(peer + ": "
-                                     + (answer ? answer->remark : sentence(answer.error())));
-  if (!answer->body.empty())
-    if (const auto problem = merge_(answer->body))
+  if (!answer) return result.failures.push_back(peer + ": " + sentence(answer.error()));
+  if (!answer->table.empty())
+    if (const auto problem = merge_(answer->table))
       return result.failures.push_back(peer + ": " + sentence(problem));
-  result.confirmed.insert(answer->remark);
+  result.confirmed.insert(answer->replica);
 }
 
 void user_exchange::check_in_sync(const shared_result& result, const on_result& done) {
@@ -122,20 +119,20 @@ void user_exchange::check_in_sync(const shared_result& result, const on_result& 
     ask<connect_controller, controller_status>(address, get_controller_status{}, take);
 }
 
-void user_exchange::run(access_request request, const on_result& done) {
+void user_exchange::run(exchange_users request, const on_result& done) {
   const auto result = std::make_shared<exchange_result>();
-  const bool needs_in_sync = !request.body.empty() && !position_.controllers.empty();
+  const bool needs_in_sync = !request.table.empty() && !position_.controllers.empty();
   const auto finish = [=, this](const caf::error&) {
     needs_in_sync && result->failures.empty() ? check_in_sync(result, done) : done(*result);
   };
   find_peers(result, [=, this, message = std::move(request)] {
     const countdown open{peers_.size(), finish};
     for (const auto& peer : peers_)
-      ask<connect_broker, access_answer>(peer.first, message,
-                                         [=, this](const caf::expected<access_answer>& answer) {
-                                           take_answer(peer.first, peer.second, answer, *result);
-                                           open.finish();
-                                         });
+      ask<connect_broker, users_exchanged>(peer.first, message,
+                                           [=, this](const caf::expected<users_exchanged>& answer) {
+                                             take_answer(peer.first, peer.second, answer, *result);
+                                             open.finish();
+                                           });
   });
 }
 

@@ -9,8 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/admin/users.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
+#include "messages/user_exchange.hpp"
 
 namespace cafmq::gateway {
 
@@ -30,8 +31,8 @@ struct exchange_result {
   bool is_registered = false;          ///< the other brokers can find this one
   std::set<std::string> confirmed{};   ///< by `replica_name`
   std::vector<std::string> failures{}; ///< a sentence for each broker that has not confirmed
-  std::vector<std::string> outdated{}; ///< brokers of a version that does not replicate users
-  std::size_t exempt_replicas = 0;     ///< of this broker's name: outdated, or without users
+  std::vector<std::string> apache{};   ///< Apache's brokers, which do not replicate users
+  std::size_t exempt_replicas = 0;     ///< of this broker's name: Apache's, or without users
 };
 
 /// Exchanges the table of users with the other brokers of the cluster. It lives in the state of
@@ -48,7 +49,7 @@ public:
 
   /// Sends `request` to every other broker. If it has a table, each replica that the controllers
   /// could elect as this broker's master must confirm it, even one that no name server lists.
-  void run(access_request request, const on_result& done);
+  void run(exchange_users request, const on_result& done);
 
 private:
   using shared_result = std::shared_ptr<exchange_result>;
@@ -58,7 +59,7 @@ private:
            const std::function<void(const caf::expected<Reply>&)>& done);
   void find_peers(const shared_result& result, const std::function<void()>& done);
   void take_answer(const std::string& address, const std::string& broker,
-                   const caf::expected<access_answer>& answer, exchange_result& result) const;
+                   const caf::expected<users_exchanged>& answer, exchange_result& result) const;
   void check_in_sync(const shared_result& result, const on_result& done);
 
   caf::scheduled_actor* self_;

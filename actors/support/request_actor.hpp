@@ -10,7 +10,7 @@
 #include <typeinfo>
 #include <utility>
 
-#include "messages/message_list.hpp"
+#include "messages/message_carrier.hpp"
 
 // `make_request(self, to, timeout, request).then(on_reply, on_error)` means the same as CAF's
 // `self->request(...).then(...)`. CAF instantiates a tuple and two pattern matchers at each call;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/support/thread_name.hpp"
+#include "messages/wire/unknown_message.hpp"
 
 namespace cafmq {
 
@@ -11,8 +12,11 @@ void make_safe(caf::scheduled_actor* self) {
   if (self->getf(caf::abstract_actor::is_detached_flag)) name_this_thread(self->name());
   self->set_default_handler(
     [](caf::scheduled_actor* who, caf::message_view& what) -> caf::result<caf::message> {
+      if (const auto& content = what.content(); content.match_elements<unknown_message>()) {
+        if (!who->current_message_id().is_request()) return caf::message{};
+        return unknown_request_error(content.get_as<unknown_message>(0).name);
+      }
       log::warn("unknown-request-ignored", who->name(), " dropped a message of an unknown type");
-      static_cast<void>(what);
       if (who->current_message_id().is_request())
         return caf::make_error(caf::sec::unexpected_message);
       return caf::message{}; // the empty result of a plain send is not sent back

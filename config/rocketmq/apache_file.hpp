@@ -10,6 +10,7 @@
 
 #include "config/config_fault.hpp"
 #include "config/rocketmq/context.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::rocketmq {
 

@@ -5,15 +5,18 @@
 #include <vector>
 
 #include "messages/admin.hpp"
+#include "messages/figures.hpp"
+#include "messages/replication_status.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 /// Answer: `broker_status`.
 struct get_broker_status {
-  /// False: the store is shown as the log has reported it last. It stays in the process.
+  /// False: the store is shown as the log has reported it last.
   bool asks_log = true;
 };
-CAFMQ_INSPECT_EMPTY(get_broker_status)
+CAFMQ_WIRE(get_broker_status)
 
 struct broker_status {
   cluster_name cluster;
@@ -35,8 +38,6 @@ struct broker_status {
   broker_work work{};
   machine_status machine{};
 };
-CAFMQ_INSPECT(broker_status, cluster, broker, broker_id, version, started_at, epoch, store,
-              messages_in, messages_out, topics, queues, groups, replication, controllers, delayed,
-              transactions, work, machine)
+CAFMQ_WIRE(broker_status)
 
 } // namespace cafmq

@@ -2,13 +2,28 @@
 
 #include <vector>
 
-#include "messages/name_server.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic_route.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
+/// A broker that left without saying goodbye. A name server remembers it for
+/// `missingBrokerTimeout`, or until it is back.
+struct missing_broker {
+  cluster_name cluster;
+  broker_name broker;
+  std::int64_t broker_id = 0;
+  std::string address;
+  std::int64_t missing_ms = 0; ///< since it was missed
+
+  bool operator==(const missing_broker&) const = default;
+};
+CAFMQ_WIRE(missing_broker)
+
 /// Asked by tools. Answer: `cluster_info`.
 struct get_cluster_info {};
-CAFMQ_INSPECT_EMPTY(get_cluster_info)
+CAFMQ_WIRE(get_cluster_info)
 
 /// All live brokers and the others, sorted by cluster and broker name.
 struct cluster_info {
@@ -18,6 +33,6 @@ struct cluster_info {
   /// master has lost.
   std::vector<missing_broker> stopped_slaves{};
 };
-CAFMQ_INSPECT(cluster_info, brokers, missing, stopped_slaves)
+CAFMQ_WIRE(cluster_info)
 
 } // namespace cafmq

@@ -5,12 +5,13 @@
 #include <vector>
 
 #include "messages/controlling.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 /// Answer: `controller_status`.
 struct get_controller_status {};
-CAFMQ_INSPECT_EMPTY(get_controller_status)
+CAFMQ_WIRE(get_controller_status)
 
 struct controller_status {
   std::int64_t id = 0;
@@ -19,6 +20,6 @@ struct controller_status {
   std::vector<cafmq::reign> reigns;  ///< sorted by broker name
   std::vector<std::string> problems; ///< what needs an operator, one sentence each
 };
-CAFMQ_INSPECT(controller_status, id, leader, term, reigns, problems)
+CAFMQ_WIRE(controller_status)
 
 } // namespace cafmq

@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/operations.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -12,7 +14,7 @@ namespace cafmq {
 struct get_definitions {
   data_version known{}; ///< if this is still the version, the response has nothing else
 };
-CAFMQ_INSPECT(get_definitions, known)
+CAFMQ_WIRE(get_definitions)
 
 /// What the brokers of a cluster have to agree on. A slave has only settings.
 struct broker_definitions {
@@ -25,7 +27,6 @@ struct broker_definitions {
   bool is_new = false;                           ///< it is just joining the cluster
   wall_time_ms last_deletion = 0;                ///< it may have deleted any older topic
 };
-CAFMQ_INSPECT(broker_definitions, version, is_master, topics, groups, settings, cluster_settings,
-              is_new, last_deletion)
+CAFMQ_WIRE(broker_definitions)
 
 } // namespace cafmq

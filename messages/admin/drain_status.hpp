@@ -4,20 +4,22 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin/open_transactions.hpp"
 #include "messages/operations.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 /// Response: `drain_status`, from the master.
 struct get_drain_status {};
-CAFMQ_INSPECT_EMPTY(get_drain_status)
+CAFMQ_WIRE(get_drain_status)
 
 struct unread_count {
   topic_name topic;
   group_name group; ///< empty: no group consumes the topic
   std::int64_t messages = 0;
 };
-CAFMQ_INSPECT(unread_count, topic, group, messages)
+CAFMQ_WIRE(unread_count)
 
 /// What a broker still owes. The counts are known in the phase `closed`.
 struct drain_status {
@@ -33,7 +35,6 @@ struct drain_status {
   bool is_settled = false; ///< nothing is left but `unread`
   std::string problem{};   ///< why it is blocked; it keeps trying
 };
-CAFMQ_INSPECT(drain_status, phase, accepts_sends, target, grace_left_ms, moved, delayed,
-              open_transactions, parked_transactions, unread, is_settled, problem)
+CAFMQ_WIRE(drain_status)
 
 } // namespace cafmq

@@ -5,7 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "messages/admin.hpp"
+#include "messages/group_settings.hpp"
+#include "messages/topic.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -16,48 +18,39 @@ struct update_group {
   std::int32_t retry_times_max = -1; ///< below 0: stays
   std::int32_t consume_enable = -1;  ///< 0: the group may not consume, 1: it may; below 0: stays
 
-  // These stay in the process.
-  /// Replaces all settings but the attributes and the request modes.
-  std::optional<group_settings> settings{};
+  std::int32_t consume_orderly = -1; ///< likewise
   attribute_changes attributes{};
-  std::map<topic_name, request_mode> request_modes{}; ///< those of other topics stay
-  bool is_implicit = false; ///< an unknown group is created only with autoCreateSubscriptionGroup
-  std::int32_t consume_orderly = -1;      ///< as `consume_enable`
-  std::optional<std::int64_t> revision{}; ///< set if these are the settings of another broker
-  std::optional<std::string> lane_history{};
 };
-CAFMQ_INSPECT(update_group, group, retry_times_max, consume_enable)
+CAFMQ_WIRE(update_group)
 
 struct group_updated {
   group_settings settings; ///< as they are now
   bool is_new = false;
 };
-CAFMQ_INSPECT(group_updated, settings, is_new)
+CAFMQ_WIRE(group_updated)
 
-/// Answer: `group_config`, also from a slave. It creates no group. Earlier releases do not know it.
+/// Answer: `group_config`, also from a slave. It creates no group.
 struct get_group_config {
   group_name group;
 };
-CAFMQ_INSPECT(get_group_config, group)
+CAFMQ_WIRE(get_group_config)
 
-/// All settings of a group, as its entry in config/subscriptionGroup.json (see group_json.hpp).
 struct group_config {
-  std::string json; ///< empty: the broker has no such group
+  std::optional<group_settings> settings{}; ///< nullopt: the broker has no such group
 };
-CAFMQ_INSPECT(group_config, json)
+CAFMQ_WIRE(group_config)
 
 /// Deletes a consumer group with its offsets. Answer: `group_deleted`. Errors: group_not_exist,
 /// no_permission while it has members.
 struct delete_group {
   group_name group;
 
-  // These stay in the process.
   bool keeps_offsets = false; ///< a later group of this name goes on there
   bool is_forced = false;     ///< also a group with members; an unknown one is no error
 };
-CAFMQ_INSPECT(delete_group, group)
+CAFMQ_WIRE(delete_group)
 
 struct group_deleted {};
-CAFMQ_INSPECT_EMPTY(group_deleted)
+CAFMQ_WIRE(group_deleted)
 
 } // namespace cafmq

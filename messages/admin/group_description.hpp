@@ -8,6 +8,7 @@
 #include "messages/admin.hpp"
 #include "messages/admin/group_queue.hpp"
 #include "messages/admin/group_summary.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -16,7 +17,7 @@ struct describe_group {
   group_name group;
   bool fresh = false; ///< as in `get_group_summary`
 };
-CAFMQ_INSPECT(describe_group, group, fresh)
+CAFMQ_WIRE(describe_group)
 
 struct member_summary {
   client_id client;
@@ -24,7 +25,7 @@ struct member_summary {
   std::int64_t silent_ms = 0;      ///< since it was heard of last
   std::string subscriptions{};     ///< for people: "bills, orders (paid || shipped)"
 };
-CAFMQ_INSPECT(member_summary, client, queues, silent_ms, subscriptions)
+CAFMQ_WIRE(member_summary)
 
 struct group_description {
   group_summary summary;
@@ -32,10 +33,9 @@ struct group_description {
   std::vector<group_queue> queues;
   std::map<topic_name, message_counts> consumed{};
 
-  // These stay in the process.
   message_counts redelivered{}; ///< by pops
   bool reads_retries = false;   ///< its members subscribe to its retry topic
 };
-CAFMQ_INSPECT(group_description, summary, members, queues, consumed)
+CAFMQ_WIRE(group_description)
 
 } // namespace cafmq

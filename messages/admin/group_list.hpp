@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "messages/admin.hpp"
 #include "messages/admin/group_summary.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -11,11 +11,11 @@ namespace cafmq {
 struct list_groups {
   bool fresh = false;
 };
-CAFMQ_INSPECT(list_groups, fresh)
+CAFMQ_WIRE(list_groups)
 
 struct group_list {
   std::vector<group_summary> groups;
 };
-CAFMQ_INSPECT(group_list, groups)
+CAFMQ_WIRE(group_list)
 
 } // namespace cafmq

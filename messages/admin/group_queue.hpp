@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "messages/groups.hpp"
+#include "messages/ids.hpp"
+#include "messages/message.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -16,7 +18,6 @@ struct group_queue {
   wall_time_ms waiting_since = 0; ///< when the oldest unconsumed message was stored; 0: none waits
   std::int64_t unmoved_ms = 0;    ///< since the offset moved last, while messages wait
 
-  // These stay in the process.
   queue_offset given{};         ///< behind what was read for a member last
   wall_time_ms ready_since = 0; ///< when the message at `first_ready` was stored; 0: unknown
 
@@ -30,6 +31,6 @@ struct group_queue {
   /// exclude.
   std::int64_t excluded = 0;
 };
-CAFMQ_INSPECT(group_queue, queue, owner, committed, max, min, waiting_since, unmoved_ms)
+CAFMQ_WIRE(group_queue)
 
 } // namespace cafmq

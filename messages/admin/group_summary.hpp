@@ -3,16 +3,11 @@
 #include <cstdint>
 #include <vector>
 
-#include "messages/groups.hpp"
+#include "messages/ids.hpp"
+#include "messages/subscription.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
-
-/// The broker to one of its groups. Answer: `group_summary`. `fresh`: members are asked to commit
-/// first, which takes a moment; else offsets are up to 5 s old.
-struct get_group_summary {
-  bool fresh = false;
-};
-CAFMQ_INSPECT(get_group_summary, fresh)
 
 /// What a group has not consumed yet of a topic, on one broker.
 struct topic_lag {
@@ -20,11 +15,10 @@ struct topic_lag {
   std::int64_t messages = 0;
   wall_time_ms waiting_since = 0; ///< when the oldest of them was stored; 0: unknown
 
-  // These stay in the process.
   std::int64_t ready = 0;       ///< of the messages: not yet read for a member
   wall_time_ms ready_since = 0; ///< when the oldest of these was stored; 0: unknown
 };
-CAFMQ_INSPECT(topic_lag, topic, messages, waiting_since)
+CAFMQ_WIRE(topic_lag)
 
 struct group_summary {
   group_name group;
@@ -40,7 +34,6 @@ struct group_summary {
   std::vector<topic_lag> topics{};    ///< that it consumes here, sorted
   std::vector<client_id> clients{};   ///< its members, sorted
 };
-CAFMQ_INSPECT(group_summary, group, consumers, members, model, subscriptions, lag, waiting_since,
-              silent_members, stuck_queues, subscription_sets, topics, clients)
+CAFMQ_WIRE(group_summary)
 
 } // namespace cafmq

@@ -6,6 +6,7 @@
 
 #include "messages/admin/group_description.hpp"
 #include "messages/lag.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -20,25 +21,24 @@ struct get_lag {
   group_name group;   ///< empty: the summaries of all groups, also of producers
   bool fresh = false; ///< as in `get_group_summary`
 };
-CAFMQ_INSPECT(get_lag, group, fresh)
+CAFMQ_WIRE(get_lag)
 
 struct reported_group {
   group_description group;
   lag_details details{};
-  std::vector<std::int64_t> excluded{}; ///< carries `group_queue::excluded` over the wire
 };
-CAFMQ_INSPECT(reported_group, group, details, excluded)
+CAFMQ_WIRE(reported_group)
 
 struct lag_report {
   std::vector<reported_group> groups;
 };
-CAFMQ_INSPECT(lag_report, groups)
+CAFMQ_WIRE(lag_report)
 
 /// A `lag_report` after `encode_native`, so that the broker's main loop only copies bytes.
 struct encoded_lag_report {
   std::string bytes;
 };
-CAFMQ_INSPECT(encoded_lag_report, bytes)
+CAFMQ_WIRE(encoded_lag_report)
 
 /// Deletes a group's offsets and unacknowledged pops in one topic. Response: `offsets_committed`.
 /// Errors: group_not_exist; no_permission while a member subscribes to the topic.
@@ -46,6 +46,6 @@ struct remove_group_topic {
   group_name group;
   topic_name topic;
 };
-CAFMQ_INSPECT(remove_group_topic, group, topic)
+CAFMQ_WIRE(remove_group_topic)
 
 } // namespace cafmq

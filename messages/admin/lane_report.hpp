@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "messages/admin.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -12,7 +14,7 @@ namespace cafmq {
 struct describe_lanes {
   group_name group; ///< a parent or one of its lanes; empty: all
 };
-CAFMQ_INSPECT(describe_lanes, group)
+CAFMQ_WIRE(describe_lanes)
 
 struct lane_status {
   group_name parent;
@@ -28,13 +30,12 @@ struct lane_status {
   std::int64_t handed_over = 0; ///< by this process
   std::string problem{};
 };
-CAFMQ_INSPECT(lane_status, parent, group, state, filter, percent, absence_ms, members, lag,
-              delivered, failed, handed_over, problem)
+CAFMQ_WIRE(lane_status)
 
 struct lane_report {
   std::vector<lane_status> groups; ///< each parent is followed by its lanes
   std::int64_t rate_limit = 0;     ///< of the group that was named; 0: none
 };
-CAFMQ_INSPECT(lane_report, groups, rate_limit)
+CAFMQ_WIRE(lane_report)
 
 } // namespace cafmq

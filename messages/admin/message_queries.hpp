@@ -4,7 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "messages/admin.hpp"
+#include "messages/byte_block.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -13,7 +15,7 @@ namespace cafmq {
 struct view_message {
   log_position position;
 };
-CAFMQ_INSPECT(view_message, position)
+CAFMQ_WIRE(view_message)
 
 /// Messages of a topic with a key, by the key index. Answer: `found_messages`; hash collisions are
 /// still in it, the asker compares.
@@ -23,17 +25,16 @@ struct query_messages {
   std::int32_t count_max = 32;
   wall_time_ms begin = 0;
   wall_time_ms end = INT64_MAX;
-  bool skips_tier = false; ///< it stays in the process
-  /// Prefers the newest message whose whole KEYS property is `key`. It stays in the process.
+  bool skips_tier = false;
+  /// Prefers the newest message whose whole KEYS property is `key`.
   bool wants_latest = false;
 };
-CAFMQ_INSPECT(query_messages, topic, key, count_max, begin, end)
+CAFMQ_WIRE(query_messages)
 
 struct found_messages {
   std::int32_t count = 0;
-  byte_block records;
-  std::shared_ptr<void> charge{}; ///< as in `pulled_messages`
+  budgeted<byte_block> records;
 };
-CAFMQ_INSPECT(found_messages, count, records)
+CAFMQ_WIRE(found_messages)
 
 } // namespace cafmq

@@ -2,7 +2,9 @@
 
 #include <vector>
 
-#include "messages/groups.hpp"
+#include "messages/ids.hpp"
+#include "messages/queue_position.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -14,6 +16,6 @@ struct reset_offsets {
   group_name group;
   std::vector<queue_position> positions;
 };
-CAFMQ_INSPECT(reset_offsets, group, positions)
+CAFMQ_WIRE(reset_offsets)
 
 } // namespace cafmq

@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/transactions.hpp"
+#include "messages/ids.hpp"
+#include "messages/message.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -12,7 +14,7 @@ namespace cafmq {
 struct list_transactions {
   std::int32_t count_max = 1'000;
 };
-CAFMQ_INSPECT(list_transactions, count_max)
+CAFMQ_WIRE(list_transactions)
 
 struct open_transaction {
   std::string unique_key;
@@ -24,13 +26,12 @@ struct open_transaction {
   std::int32_t checks = 0;     ///< how often a producer was asked
   wall_time_ms next_check = 0; ///< when the next one is
 };
-CAFMQ_INSPECT(open_transaction, unique_key, producer_group, queue, half, position, since, checks,
-              next_check)
+CAFMQ_WIRE(open_transaction)
 
 struct open_transactions {
   std::int64_t count = 0; ///< also those beyond `count_max`
   std::vector<open_transaction> transactions;
 };
-CAFMQ_INSPECT(open_transactions, count, transactions)
+CAFMQ_WIRE(open_transactions)
 
 } // namespace cafmq

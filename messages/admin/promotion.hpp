@@ -2,7 +2,8 @@
 
 #include <cstdint>
 
-#include "messages/controlling.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -11,16 +12,11 @@ namespace cafmq {
 struct promote_member {
   broker_name broker;
   std::int64_t member = 0;
+  /// False: a tool is about to restart the master. The successor is not an operator's choice then,
+  /// so the controllers may move the master again to spread the masters.
+  bool pins = true;
 };
-CAFMQ_INSPECT(promote_member, broker, member)
-
-/// As `promote_member`, from a tool that is about to restart the master. The successor is not an
-/// operator's choice, so the controllers may move the master again to spread the masters.
-struct switch_master {
-  broker_name broker;
-  std::int64_t successor = 0;
-};
-CAFMQ_INSPECT(switch_master, broker, successor)
+CAFMQ_WIRE(promote_member)
 
 /// A tool: this replica is to be the master although it may lack messages, and the others set aside
 /// what it lacks. To the leading controller; without controllers, to the master that waits for its
@@ -29,6 +25,6 @@ struct force_master {
   broker_name broker;
   std::int64_t member = 0;
 };
-CAFMQ_INSPECT(force_master, broker, member)
+CAFMQ_WIRE(force_master)
 
 } // namespace cafmq

@@ -2,7 +2,9 @@
 
 #include <string>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/message.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -11,17 +13,18 @@ namespace cafmq {
 /// is due within a second.
 struct recall_message {
   std::string unique_key;
-  topic_name topic{}; ///< only a message for this topic; empty: any. It stays in the process
+  topic_name topic{}; ///< only a message for this topic; empty: any
+
   /// When the sender says that it is due; 0: unknown. With it, a message is also recalled that the
-  /// key index does not find. It stays in the process.
+  /// key index does not find.
   wall_time_ms due = 0;
 };
-CAFMQ_INSPECT(recall_message, unique_key)
+CAFMQ_WIRE(recall_message)
 
 struct message_recalled {
   topic_name topic;     ///< where it would have come
   wall_time_ms due = 0; ///< and when
 };
-CAFMQ_INSPECT(message_recalled, topic, due)
+CAFMQ_WIRE(message_recalled)
 
 } // namespace cafmq

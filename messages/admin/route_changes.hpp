@@ -3,7 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "messages/name_server.hpp"
+#include "messages/ids.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -14,7 +15,7 @@ struct unregister_broker {
   std::int64_t broker_id = 0;
   std::string address;
 };
-CAFMQ_INSPECT(unregister_broker, cluster, broker, broker_id, address)
+CAFMQ_WIRE(unregister_broker)
 
 /// An operator keeps producers away from a broker, or lets them come again: its topics cannot be
 /// written, by what this name server says, until it is registered anew. Answer: `writers_admitted`.
@@ -22,11 +23,11 @@ struct admit_writers {
   broker_name broker;
   bool may_write = true;
 };
-CAFMQ_INSPECT(admit_writers, broker, may_write)
+CAFMQ_WIRE(admit_writers)
 
 struct writers_admitted {
   std::int32_t topics = 0; ///< that the broker has
 };
-CAFMQ_INSPECT(writers_admitted, topics)
+CAFMQ_WIRE(writers_admitted)
 
 } // namespace cafmq

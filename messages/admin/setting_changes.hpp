@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/operations.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -14,7 +14,7 @@ struct change_settings {
   std::vector<std::string> resets{};    ///< keys that return to their configured values
   bool only_checks = false;
 };
-CAFMQ_INSPECT(change_settings, assignments, resets, only_checks)
+CAFMQ_WIRE(change_settings)
 
 struct setting_change {
   std::string key; ///< with its section
@@ -23,11 +23,11 @@ struct setting_change {
 
   bool operator==(const setting_change&) const = default;
 };
-CAFMQ_INSPECT(setting_change, key, before, after)
+CAFMQ_WIRE(setting_change)
 
 struct settings_changed {
   std::vector<setting_change> changes; ///< without keys that had the value already
 };
-CAFMQ_INSPECT(settings_changed, changes)
+CAFMQ_WIRE(settings_changed)
 
 } // namespace cafmq

@@ -2,7 +2,9 @@
 
 #include <optional>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -12,15 +14,15 @@ namespace cafmq {
 struct update_topic {
   topic_config config;
   bool must_be_new = false;
-  /// Where set, it takes the place of `config.attributes`. It stays in the process.
+  /// Where set, it takes the place of `config.attributes`.
   std::optional<attribute_changes> changes{};
 };
-CAFMQ_INSPECT(update_topic, config, must_be_new)
+CAFMQ_WIRE(update_topic)
 
 struct topic_changed {
   topic_config config; ///< as it stands now
 };
-CAFMQ_INSPECT(topic_changed, config)
+CAFMQ_WIRE(topic_changed)
 
 /// Deletes a topic, its queues and all groups' offsets in them on a broker. Its records stay in the
 /// log until retention. Answer: `topic_deleted`. After an io_error the topic is still there, maybe
@@ -28,9 +30,9 @@ CAFMQ_INSPECT(topic_changed, config)
 struct delete_topic {
   topic_name topic;
 };
-CAFMQ_INSPECT(delete_topic, topic)
+CAFMQ_WIRE(delete_topic)
 
 struct topic_deleted {};
-CAFMQ_INSPECT_EMPTY(topic_deleted)
+CAFMQ_WIRE(topic_deleted)
 
 } // namespace cafmq

@@ -2,7 +2,9 @@
 
 #include <vector>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -10,11 +12,11 @@ namespace cafmq {
 struct get_topic_configs {
   topic_name topic;
 };
-CAFMQ_INSPECT(get_topic_configs, topic)
+CAFMQ_WIRE(get_topic_configs)
 
 struct topic_configs {
   std::vector<topic_config> topics;
 };
-CAFMQ_INSPECT(topic_configs, topics)
+CAFMQ_WIRE(topic_configs)
 
 } // namespace cafmq

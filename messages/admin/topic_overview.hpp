@@ -3,7 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "messages/name_server.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic_route.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -11,18 +13,18 @@ namespace cafmq {
 struct describe_topics {
   std::string pattern{}; ///< `*` stands for any text, `?` for one character; empty: all topics
 };
-CAFMQ_INSPECT(describe_topics, pattern)
+CAFMQ_WIRE(describe_topics)
 
 struct topic_summary {
   topic_name topic;
   std::vector<queue_route> queues{};  ///< on live brokers, sorted
   std::vector<queue_route> missing{}; ///< on missing ones, as they were
 };
-CAFMQ_INSPECT(topic_summary, topic, queues, missing)
+CAFMQ_WIRE(topic_summary)
 
 struct topic_overview {
   std::vector<topic_summary> topics; ///< sorted
 };
-CAFMQ_INSPECT(topic_overview, topics)
+CAFMQ_WIRE(topic_overview)
 
 } // namespace cafmq

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "messages/admin.hpp"
+#include "messages/ids.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
@@ -13,17 +15,17 @@ struct get_topic_stats {
   /// Look at this many queues at least: those that were taken from the topic may hold messages.
   std::int32_t queues_min = 0;
 };
-CAFMQ_INSPECT(get_topic_stats, topic, queues_min)
+CAFMQ_WIRE(get_topic_stats)
 
 struct queue_stats {
   queue_id queue;
   queue_bounds bounds;
 };
-CAFMQ_INSPECT(queue_stats, queue, bounds)
+CAFMQ_WIRE(queue_stats)
 
 struct topic_stats {
   std::vector<queue_stats> queues;
 };
-CAFMQ_INSPECT(topic_stats, queues)
+CAFMQ_WIRE(topic_stats)
 
 } // namespace cafmq

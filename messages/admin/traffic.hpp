@@ -5,17 +5,18 @@
 #include <vector>
 
 #include "messages/figures.hpp"
+#include "messages/wire.hpp"
 
 namespace cafmq {
 
 /// Answer: `broker_traffic`.
 struct get_traffic {};
-CAFMQ_INSPECT_EMPTY(get_traffic)
+CAFMQ_WIRE(get_traffic)
 
 struct broker_traffic {
   std::vector<topic_traffic> topics;
-  std::map<topic_name, std::int64_t> rolled_back{}; ///< transactions; it stays in the process
+  std::map<topic_name, std::int64_t> rolled_back{}; ///< transactions
 };
-CAFMQ_INSPECT(broker_traffic, topics)
+CAFMQ_WIRE(broker_traffic)
 
 } // namespace cafmq

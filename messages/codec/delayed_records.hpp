@@ -50,7 +50,7 @@ struct half_facts {
 half_facts facts_of(const record_view& half);
 
 /// An operator's decision about a parked message. It is a record in the same topic, with the same
-/// unique key and without an own topic, so that earlier releases do not list it.
+/// unique key and without an own topic.
 struct parked_decision {
   queue_offset parked;
   bool is_commit = false;

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "messages/groups.hpp"
+#include "messages/group_settings.hpp"
 
 namespace cafmq {
 

@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "messages/codec/properties.hpp"
+#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 

@@ -6,10 +6,13 @@
 #include <string>
 #include <unordered_map>
 
+#include "messages/batch_messages.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/producing.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
+
+struct send_batch;
 
 // Copies of the messages of a compacted topic. A copy says when its original was stored, and a
 // broker leaves it out if it has a newer message of that key. So copies can be repeated, and

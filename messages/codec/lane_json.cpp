@@ -131,8 +131,8 @@ void for_each_lane_filter(nlohmann::json& all, Visit visit) {
             visit(rule.at("filter"));
 }
 
-/// Each change logs the whole history. In a large one, periods name their filters by an index.
-/// Release 1.2 cannot read that form.
+/// Each change logs the whole history, so periods name their filters by an index. Up to format 6
+/// they may have the texts instead.
 void share_lane_filters(nlohmann::json& all) {
   std::vector<std::string> texts;
   for_each_lane_filter(all, [&](nlohmann::json& filter) {
@@ -156,12 +156,7 @@ std::string encode_lane_history(const lane_history& history) {
   if (!history.retired.empty()) all["retired"] = json_of_periods(history.retired);
   for (const auto& [rules, since] : history.earlier)
     all["earlier"].push_back({{"rules", json_of_lanes(rules)}, {"since", since}});
-  constexpr std::size_t repeated_bytes_max = 65'536;
-  std::size_t repeated_bytes = 0;
-  for_each_lane_filter(all, [&](const nlohmann::json& filter) {
-    repeated_bytes += filter.get_ref<const std::string&>().size();
-  });
-  if (repeated_bytes > repeated_bytes_max) share_lane_filters(all);
+  share_lane_filters(all);
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/consuming.hpp"
 #include "messages/ids.hpp"
+#include "messages/message_filter.hpp"
 
 namespace cafmq {
 

@@ -256,6 +256,10 @@ void read_site(json& source, store_identity& to) {
   take(source, "isActive", to.role.is_active);
   take(source, "handoverEpoch", to.role.handover.epoch);
   take(source, "handoverEnd", to.role.handover.log_end.value);
+  // Up to format 6, the end of a role without a handover is the time of the choice.
+  if (to.role.handover.epoch == 0)
+    to.role.chosen_at = std::exchange(to.role.handover.log_end, {}).value;
+  take(source, "chosenAt", to.role.chosen_at);
   if (const auto ids = source.find("handoverInSync"); ids != source.end())
     for (const auto& id : *ids)
       if (id.is_number_integer()) to.role.handover.in_sync.push_back(id.get<std::int64_t>());
@@ -297,6 +301,7 @@ std::string write_identity_json(const store_identity& identity) {
     out["site"] = {{"name", identity.site},
                    {"generation", role.generation},
                    {"isActive", role.is_active},
+                   {"chosenAt", role.chosen_at},
                    {"handoverEpoch", role.handover.epoch},
                    {"handoverEnd", role.handover.log_end.value},
                    {"handoverInSync", role.handover.in_sync}};

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "messages/groups.hpp"
+#include "messages/group_progress.hpp"
+#include "messages/group_settings.hpp"
 #include "messages/ids.hpp"
-#include "messages/replication.hpp"
 #include "messages/site_role.hpp"
 #include "messages/topic.hpp"
 

@@ -97,7 +97,11 @@ json entry_of(const save_owners& entry) {
     return json::array(
       {one.queue.topic.value, one.queue.id.value, one.client.value, one.is_locked});
   };
-  return json::array({"owners", entry.group.value, rows_of(entry.owners, row)});
+  const auto reset_row = [](const queue_reset& one) {
+    return json::array({one.queue.topic.value, one.queue.id.value, one.is_known_to_owners});
+  };
+  return json::array(
+    {"owners", entry.group.value, rows_of(entry.owners, row), rows_of(entry.resets, reset_row)});
 }
 
 json entry_of(const shared_settings& entry) { return json::array({"settings", entry.values}); }
@@ -210,6 +214,27 @@ queue_owner owner_in(const json& row) {
   return {queue_in(row), {text_at(row, 2)}, row.at(3).get<bool>()};
 }
 
+queue_reset reset_in(const json& row) { return {queue_in(row), row.at(2).get<bool>()}; }
+
+save_owners owners_in(const json& entry) {
+  save_owners result{{text_at(entry, 1)}, read_rows(entry.at(2), owner_in)};
+  if (entry.size() > 3) {
+    result.resets = read_rows(entry.at(3), reset_in);
+    return result;
+  }
+  // Up to format 6, a reset is an owner without a name. It stands twice if the owners know of it.
+  const auto is_reset = [](const queue_owner& one) { return one.client.value.empty(); };
+  for (const auto& one : result.owners) {
+    if (!is_reset(one)) continue;
+    if (!result.resets.empty() && result.resets.back().queue == one.queue)
+      result.resets.back().is_known_to_owners = true;
+    else
+      result.resets.push_back({one.queue});
+  }
+  std::erase_if(result.owners, is_reset);
+  return result;
+}
+
 log_expiry expiry_in(const json& entry) {
   log_expiry result{{number_of(entry.at(1))}, number_of(entry.at(2))};
   if (entry.size() > 3)
@@ -241,7 +266,7 @@ std::optional<metadata_entry> read_entry(const json& entry) {
   if (kind == "pops")
     return pop_changes{
       {text_at(entry, 1)}, read_rows(entry.at(2), pops_in), read_rows(entry.at(3), queue_in)};
-  if (kind == "owners") return save_owners{{text_at(entry, 1)}, read_rows(entry.at(2), owner_in)};
+  if (kind == "owners") return owners_in(entry);
   if (kind == "settings")
     return shared_settings{entry.at(1).get<std::map<std::string, std::string>>()};
   if (kind == "expiry") return expiry_in(entry);

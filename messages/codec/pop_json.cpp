@@ -10,16 +10,11 @@ namespace {
 
 using json = nlohmann::json;
 
-/// Each open message is a list of four numbers, since there may be thousands. Earlier releases
-/// refuse a fifth, so the holders are a list of their own.
+/// Each open message is a list of numbers, since there may be thousands.
 json with_open(json entry, const std::vector<open_message>& messages) {
-  json open = json::array(), holders = json::array();
-  for (const auto& message : messages) {
-    open.push_back({message.offset.value, message.deliveries, message.visible_at, message.order});
-    if (message.holder != 0) holders.push_back({message.offset.value, message.holder});
-  }
-  entry["open"] = std::move(open);
-  if (!holders.empty()) entry["holders"] = std::move(holders);
+  auto& open = entry["open"] = json::array();
+  for (const auto& one : messages)
+    open.push_back({one.offset.value, one.deliveries, one.visible_at, one.order, one.holder});
   return entry;
 }
 
@@ -54,7 +49,7 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
   const auto rows_in = [&](const json& entry, const char* key, std::size_t width) -> const json& {
     if (!entry.contains(key) || !entry[key].is_array()) throw refuse();
     for (const auto& row : entry[key])
-      if (!row.is_array() || row.size() != width) throw refuse();
+      if (!row.is_array() || row.size() < width) throw refuse();
     return entry[key];
   };
   const auto open_in = [&](const json& entry) {
@@ -63,7 +58,11 @@ std::vector<pop_progress> popped_of(const std::string& group, const json& queues
       open.push_back({{json_shape::integer_of(message[0], "open")},
                       static_cast<std::int32_t>(json_shape::integer_of(message[1], "open")),
                       json_shape::integer_of(message[2], "open"),
-                      static_cast<std::uint32_t>(json_shape::integer_of(message[3], "open"))});
+                      static_cast<std::uint32_t>(json_shape::integer_of(message[3], "open")),
+                      message.size() > 4
+                        ? static_cast<std::uint32_t>(json_shape::integer_of(message[4], "open"))
+                        : 0});
+    // Up to format 6, the holders are a list of their own.
     if (!entry.contains("holders")) return open;
     std::map<std::int64_t, std::int64_t> holders;
     for (const auto& row : rows_in(entry, "holders", 2))

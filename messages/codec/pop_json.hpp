@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
 
 // A group's entry in the popTable of config/consumerOffset.json.
 

@@ -56,8 +56,8 @@ constexpr std::size_t property_size(std::string_view name, std::string_view valu
   return name.size() + value.size() + 2;
 }
 
-/// Appends one property to a block under construction. Pre: neither part is empty or holds 0x01 or
-/// 0x02.
+/// Appends one property to a block under construction. The caller checks the value. Pre: `name` is
+/// not empty, and holds neither 0x01 nor 0x02.
 void append_property(std::string& block, std::string_view name, std::string_view value);
 
 /// The block without the properties for which `drops(name)`.

@@ -138,7 +138,7 @@ struct draft {
 std::size_t draft_size(const draft& d);
 
 /// Appends the draft record of `d` to `out`. V2 where the topic is longer than 127 bytes.
-/// Pre: topic and properties are within their limits.
+/// The caller checks the limits of topic and properties.
 void encode_draft(std::vector<std::uint8_t>& out, const draft& d);
 
 /// Appends a draft with the content of `record`, for `topic` and with other properties.

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "messages/message.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {

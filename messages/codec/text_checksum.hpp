@@ -13,7 +13,7 @@ namespace cafmq {
 // that is one bit away from its checksum counts as corrupt, and any other difference as an edit.
 
 /// Appends a last line with the CRC-32 of `text`. It has a space or a tab for each bit, so that
-/// Apache's broker and earlier releases read the file as before.
+/// Apache's broker can read the file.
 std::string with_text_checksum(std::string_view text);
 
 struct checked_text {

@@ -47,7 +47,7 @@ struct timer_mark {
   }
 };
 
-/// The body of the mark's record: `until`, `seen` and `first`. Releases up to 1.3 accept no more.
+/// The body of the mark's record: `until`, `seen` and `first`.
 std::string to_text(const timer_mark& mark);
 /// The properties of that record, with the other members.
 std::string to_properties(const timer_mark& mark);

@@ -1,90 +1,42 @@
 #pragma once
 
-#include "messages/access.hpp"
-#include "messages/admin.hpp"
-#include "messages/consuming.hpp"
-#include "messages/copying.hpp"
-#include "messages/groups.hpp"
 #include "messages/handles/typed_handle.hpp"
-#include "messages/popping.hpp"
-#include "messages/producing.hpp"
-#include "messages/transactions.hpp"
+#include "messages/requests/broker_requests.hpp"
 
 namespace cafmq {
 
-/// A broker with `capability::metadata_log`.
-using metadata_log_handle = typed_handle<log_description(describe_log)>;
-
-/// A broker with `capability::definitions`.
-using definitions_handle = typed_handle<broker_definitions(get_definitions)>;
-
-/// A broker with `capability::topic_recall`.
-using topic_recall_handle = typed_handle<message_recalled(recall_in_topic)>;
-
-/// A broker with `capability::queue_layouts`.
-using ordering_handle = typed_handle<send_receipt(send_ordered), layout_report(get_layout)>;
-
-/// A broker with `capability::group_flow`.
-using group_flow_handle = typed_handle<lane_report(describe_lanes), group_demand(get_group_demand)>;
-
-/// A broker with `capability::scheduled_listing`.
-using scheduled_handle = typed_handle<scheduled_page(list_scheduled)>;
-
-/// A broker with `capability::replica_probes`.
-using replica_probe_handle =
-  typed_handle<replica_probed(probe_replica), store_findings(get_store_findings)>;
-
-/// A broker with `capability::learners`.
-using learner_source_handle =
-  typed_handle<learner_response(learner_request), site_replica(move_site)>;
-
-/// Ends the transactions of a broker, and asks producers how they ended.
-using transaction_desk_handle =
-  typed_handle<transactions_ended(end_transactions), open_transactions(list_transactions),
-               delayed_count(get_delayed_count), void(level_used)>;
-
-/// Keeps the users of a broker.
-using access_keeper_handle = typed_handle<access_answer(access_request)>;
-
-/// The front door of a broker, published at its listen port: it checks, then delegates to queues
-/// and groups.
-using broker_handle = typed_handle<
-  send_receipt(send_batch), void(send_oneway), pulled_messages(pull_messages),
-  send_receipt(return_messages), offsets_committed(reset_offsets), queue_bounds(get_queue_bounds),
-  found_offset(search_offset), group_joined(join_consumer_group), group_left(leave_consumer_group),
-  void(release_queues), offsets_committed(commit_offsets), committed_offsets(fetch_offsets),
-  locked_queues(lock_queues), void(unlock_queues), group_joined(join_producer_group),
-  group_left(leave_producer_group), topic_changed(update_topic), topic_deleted(delete_topic),
-  topic_configs(get_topic_configs), topic_stats(get_topic_stats), group_list(list_groups),
-  group_updated(update_group), transactions_ended(end_transactions),
-  open_transactions(list_transactions), group_description(describe_group),
-  group_deleted(delete_group), found_messages(view_message), found_messages(query_messages),
-  message_recalled(recall_message), broker_status(get_broker_status), followed_log(follow_log),
-  log_piece(copy_log), log_piece(get_records), metadata_copy(copy_metadata),
-  acting_ended(end_acting), groups_returned(return_groups), popped_messages(pop_messages),
-  popped_settled(settle_popped), broker_traffic(get_traffic), broker_settings(get_settings),
-  access_answer(access_request)>;
-
-/// What a broker does for operators besides, and for a broker that is drained into it.
-using operations_handle = typed_handle<settings_changed(change_settings),
-                                       drain_status(get_drain_status), send_receipt(adopt_messages),
-                                       group_updated(adopt_group), group_updated(configure_group)>;
-
-/// What a broker, and each of its consumer groups, does for lite consumers besides.
-using lite_handle = typed_handle<lite_topics_synced(sync_lite_topics), popped_lite(pop_lite)>;
-
-/// A broker with `capability::pop_reclaims`, and each of its consumer groups.
-using reclaim_handle = typed_handle<popped_settled(reclaim_popped)>;
-
-/// The broker, as the actor that delivers its delayed messages addresses it.
-using delay_host_handle = typed_handle<pulled_messages(pull_messages), send_receipt(deliver_due)>;
-
-/// The broker, as the actor that ends its transactions addresses it.
-using transaction_host_handle =
-  typed_handle<pulled_messages(pull_messages), send_receipt(deliver_due),
-               transactions_checked(check_transactions)>;
-
-/// With its rows of the table of requests.
-using whole_broker_handle = with_requests<broker_handle, request_receiver::broker>;
+// clang-format off
+/// All that a broker takes from other processes, at its listen port. It checks each request, then
+/// delegates it. What users may send, too, is in the table of requests.
+using broker_handle = with_requests<typed_handle<
+  // Producers
+  struct send_receipt(struct send_batch), void(struct send_oneway),
+  struct group_joined(struct join_producer_group), struct group_left(struct leave_producer_group),
+  // Consumers
+  struct pulled_messages(struct pull_messages), struct queue_bounds(struct get_queue_bounds),
+  struct found_offset(struct search_offset), void(struct release_queues),
+  struct offsets_committed(struct commit_offsets), struct committed_offsets(struct fetch_offsets),
+  struct locked_queues(struct lock_queues), void(struct unlock_queues),
+  // Proxies and name servers
+  struct tunnel_opened(struct open_tunnel), struct popped_settled(struct reclaim_popped),
+  struct lite_topics_synced(struct sync_lite_topics), struct popped_lite(struct pop_lite),
+  struct access_rules(struct get_access_rules), struct signature_checked(struct check_signature),
+  struct replica_probed(struct probe_replica), void(struct announce_client),
+  // Replicas and learners
+  struct log_description(struct describe_log), struct followed_log(struct follow_log),
+  struct log_piece(struct copy_log), struct log_piece(struct get_records),
+  struct metadata_copy(struct copy_metadata), struct election_description(struct describe_election),
+  struct acting_ended(struct end_acting), struct groups_returned(struct return_groups),
+  struct learner_response(struct learner_request),
+  // Other brokers
+  struct layout_report(struct get_layout), struct group_demand(struct get_group_demand),
+  struct broadcast_member_list(struct list_broadcast_members),
+  struct users_exchanged(struct exchange_users), struct send_receipt(struct adopt_messages),
+  struct group_updated(struct adopt_group),
+  // Operators
+  struct reign(struct force_master), struct forwarding_status(struct get_forwarding_status),
+  struct client_software_list(struct get_client_software)>,
+  broker_requests>;
+// clang-format on
 
 } // namespace cafmq

@@ -1,40 +1,30 @@
 #pragma once
 
 #include "messages/handles/typed_handle.hpp"
-#include "messages/name_server.hpp"
+#include "messages/requests/name_server_requests.hpp"
 
 namespace cafmq {
 
+// clang-format off
 /// Published by a name server at its listen port.
-using name_server_handle =
-  typed_handle<broker_registered(register_broker), void(unregister_broker),
-               topic_route(get_topic_route), void(subscribe_routes),
-               topic_overview(describe_topics), cluster_info(get_cluster_info)>;
+using name_server_handle = with_requests<typed_handle<
+  struct topic_route(struct get_topic_route), struct client_addresses(struct get_client_addresses),
+  struct broker_registered(struct register_broker), struct site_listing(struct report_site),
+  struct reach_reported(struct report_reach), struct writers_admitted(struct admit_writers)>,
+  name_server_requests>;
 
-/// What a name server does for operators besides.
-using name_server_desk = typed_handle<writers_admitted(admit_writers)>;
-
-/// What a name server with `capability::replica_registration` does besides.
-using replica_registry_handle = typed_handle<broker_registered(register_replica)>;
-
-/// A name server with `capability::address_mapping`.
-using address_registry_handle =
-  typed_handle<void(advertise_address), client_addresses(get_client_addresses)>;
-
-/// A name server with `capability::zones`.
-using zone_registry_handle = typed_handle<broker_registered(register_in_zone)>;
-
-/// A name server with `capability::reachability`.
-using reachability_handle =
-  typed_handle<reach_reported(report_reach), name_server_status(get_name_server_status)>;
-
-/// A name server with `capability::site_reports`.
-using site_registry_handle = typed_handle<site_listing(get_site), site_listing(report_site)>;
+/// A name server, for the sessions of its process.
+using local_name_server_handle = extended_handle<name_server_handle,
+  struct ordered_route(struct get_ordered_route), struct name_server_changed(struct set_topic_queues),
+  name_server_changed(struct remove_topic_route), name_server_changed(struct change_kv_config),
+  struct kv_namespace(struct get_kv_namespace), name_server_changed(struct apache_broker_signal),
+  struct apache_broker_registered(struct register_apache_broker), void(struct watch_readiness),
+  struct responsible_brokers(struct find_responsible_brokers),
+  responsible_brokers(struct find_registered_broker),
+  struct await_registrations(await_registrations)>;
+// clang-format on
 
 /// Hears of route changes: whoever sends `subscribe_routes`.
-using route_listener_handle = typed_handle<void(topic_route_changed)>;
-
-/// With its rows of the table of requests.
-using whole_name_server_handle = with_requests<name_server_handle, request_receiver::name_server>;
+using route_listener_handle = typed_handle<void(struct topic_route_changed)>;
 
 } // namespace cafmq

@@ -4,11 +4,11 @@
 #include <caf/typed_actor.hpp>
 #include <type_traits>
 
-#include "messages/message_list.hpp"
-#include "messages/request_table.hpp"
+#include "messages/message_carrier.hpp"
+#include "messages/requests/request_traits.hpp"
 
-// A handle needs only the names of its messages. The header of a role includes the messages of its
-// main interface; a file includes the others where it uses them, so that few files depend on each.
+// A handle needs only the names of its messages. A file includes those that it uses, so that few
+// files depend on each.
 
 namespace cafmq {
 
@@ -45,22 +45,43 @@ using clause_of_row =
 template <class Clause, class... Clauses>
 inline constexpr bool is_among = (__is_same(Clause, Clauses) || ...);
 
-template <class Handle, request_receiver Server, class Requests>
-struct add_requests {
-  using type = Handle;
-};
-template <class... Clauses, request_receiver Server, class First, class... Rest>
-struct add_requests<caf::typed_actor<Clauses...>, Server, request_list<First, Rest...>>
-    : add_requests<std::conditional_t<is_received_by(request_traits<First>::receiver, Server)
-                                        && !is_among<clause_of_row<First>, Clauses...>,
-                                      caf::typed_actor<Clauses..., clause_of_row<First>>,
-                                      caf::typed_actor<Clauses...>>,
-                   Server, request_list<Rest...>> {};
+template <class Handle, class... Requests>
+auto add_requests(request_list<Requests...>) ->
+  typename Handle::template extend<clause_of_row<Requests>...>;
 
 } // namespace detail
 
-/// `Handle` plus the requests that the table has for `Server`.
-template <class Handle, request_receiver Server>
-using with_requests = typename detail::add_requests<Handle, Server, all_requests>::type;
+/// `Handle` plus the requests of a table.
+template <class Handle, class Requests>
+using with_requests = decltype(detail::add_requests<Handle>(Requests{}));
+
+/// Argument-dependent lookup finds it for our types, also for those that are only declared.
+template <class T>
+void is_in_cafmq(T*);
 
 } // namespace cafmq
+
+namespace caf {
+
+template <class T>
+struct mpi_field_access;
+
+/// Names a message in a handle's interface. CAF's own version needs the message's definition.
+template <class T>
+requires requires(T* type) { is_in_cafmq(type); }
+struct mpi_field_access<T> {
+  std::string operator()(const auto&) const { return typeid(T*).name(); }
+};
+
+/// Whether a handle converts to a narrower one. CAF's own version instantiates a template for each
+/// pair of clauses, which takes seconds for a broker's handle.
+template <class Request, class Response, class... Narrow, class... Wide>
+requires requires(Request* type) { is_in_cafmq(type); }
+struct detail::tl_subset_of<
+  detail::type_list<typed_mpi<detail::type_list<Request>, Response>, Narrow...>,
+  detail::type_list<Wide...>>
+    : std::bool_constant<(
+        cafmq::detail::is_among<typed_mpi<detail::type_list<Request>, Response>, Wide...> && ...
+        && cafmq::detail::is_among<Narrow, Wide...>)> {};
+
+} // namespace caf

@@ -138,8 +138,8 @@ caf::expected<update_topic> topic_in(const json& data) {
   return result;
 }
 
-caf::expected<update_group> group_in(const json& data) {
-  update_group result{{text_at(data, "groupName")}};
+caf::expected<local_group_update> group_in(const json& data) {
+  local_group_update result{{{text_at(data, "groupName")}}};
   auto rest = data;
   auto& settings = result.settings.emplace();
   if (const auto problem = take_group_settings(rest, settings); !problem.empty())
@@ -172,13 +172,13 @@ caf::error check_filter_type(std::string_view type) {
                     "topicFilterType must be SINGLE_TAG: a message has one tag");
 }
 
-caf::expected<update_group> read_group(std::string_view body) {
+caf::expected<local_group_update> read_group(std::string_view body) {
   const auto data = parse(body, "a group update");
   if (!data) return data.error();
   return group_in(*data);
 }
 
-caf::expected<std::vector<update_group>> read_group_changes(std::string_view body) {
+caf::expected<std::vector<local_group_update>> read_group_changes(std::string_view body) {
   return read_all(body, "groupConfigList", group_in);
 }
 

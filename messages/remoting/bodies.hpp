@@ -6,14 +6,14 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/admin.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_stats.hpp"
-#include "messages/groups.hpp"
-#include "messages/name_server.hpp"
+#include "messages/local_group_update.hpp"
+#include "messages/queue_position.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/topic.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq {
 struct cluster_info;
@@ -102,9 +102,9 @@ caf::expected<subscription> read_filter_check(std::string_view body);
 caf::error check_filter_type(std::string_view type);
 
 /// A setting that is absent gets its default. Errors: system_error, invalid_parameter.
-caf::expected<update_group> read_group(std::string_view body);
+caf::expected<local_group_update> read_group(std::string_view body);
 /// Several at once.
-caf::expected<std::vector<update_group>> read_group_changes(std::string_view body);
+caf::expected<std::vector<local_group_update>> read_group_changes(std::string_view body);
 caf::expected<std::vector<update_topic>> read_topic_changes(std::string_view body);
 /// Reads "+message.type=FIFO,-other". Error: invalid_parameter.
 caf::expected<attribute_changes> read_attribute_changes(std::string_view text);

@@ -7,7 +7,7 @@
 
 #include "messages/errors.hpp"
 #include "messages/groups.hpp"
-#include "messages/name_server.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq {
 struct cluster_info;

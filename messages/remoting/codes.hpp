@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "messages/errc.hpp"
+#include "messages/errors.hpp"
 #include "messages/send_result.hpp"
 
 namespace cafmq::remoting {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "messages/read_lease.hpp"
+
 namespace cafmq::remoting {
 
 namespace peeking {

@@ -8,7 +8,6 @@
 
 #include "messages/admin/controller_set.hpp"
 #include "messages/admin/controller_status.hpp"
-#include "messages/operations.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/replica_state.hpp"
 

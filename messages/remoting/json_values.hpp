@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "messages/errors.hpp"
-#include "messages/groups.hpp"
+#include "messages/message.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq::remoting {
 

@@ -11,9 +11,9 @@
 namespace cafmq::remoting {
 
 /// The body of the response is the challenge, which is good for one attempt on this connection.
-inline constexpr std::string_view challenge_type = "cafmq::get_challenge";
+inline constexpr std::string_view challenge_type = "get_challenge";
 /// The body is the proof.
-inline constexpr std::string_view login_type = "cafmq::log_in";
+inline constexpr std::string_view login_type = "log_in";
 
 /// In a batch: the body is a run of drafts (messages/codec/record.hpp). The response has only the
 /// id of the first message. Its body has the start of each other record, in bytes from the first,

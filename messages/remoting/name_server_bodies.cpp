@@ -110,7 +110,7 @@ caf::expected<registration_header> read_registration_header(const command& reque
   member.address = fields.text("brokerAddr");
   member.store_id = apache_store_id;
   result.broker.ha_address = fields.text_or("haServerAddr", {});
-  result.broker.zone = fields.text_or(zone_name_field, {});
+  result.broker.member.zone = fields.text_or(zone_name_field, {});
   constexpr std::chrono::milliseconds timeout_max = std::chrono::hours{24};
   result.broker.timeout =
     std::min(timeout_max, std::chrono::milliseconds{fields.number_or("heartbeatTimeoutMillis", 0)});
@@ -118,7 +118,7 @@ caf::expected<registration_header> read_registration_header(const command& reque
   result.body_crc = fields.number_or("bodyCrc32", 0);
   if (fields.problem()) return fields.problem();
   if (!is_valid_utf8(member.cluster.value + " " + member.broker.value + " " + member.address + " "
-                     + result.broker.zone))
+                     + result.broker.member.zone))
     return make_error(errc::system_error, "the names in a registration must be UTF-8");
   return result;
 }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/name_server_local.hpp"
 #include "messages/remoting/command.hpp"
 

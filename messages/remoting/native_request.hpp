@@ -5,13 +5,13 @@
 #include <string_view>
 
 #include "messages/errors.hpp"
-#include "messages/message_list.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/remoting/command.hpp"
 
 // `request_code::native_request` carries a message of the native protocol in a remoting frame. So a
 // client with a user and no node certificate can do what RocketMQ's protocol has no request for.
-// The field "type" names the message, and the bodies of request and response are in CAF's binary
-// format. An error response has the exact `errc` in the field "errc".
+// The field "type" names the message, and the bodies of request and response are encoded as
+// wire_codec.hpp says. An error response has the exact `errc` in the field "errc".
 
 namespace cafmq::remoting {
 
@@ -24,6 +24,8 @@ inline constexpr std::string_view layout_field = "layout";
 inline constexpr std::string_view reason_field = "errorReason";
 
 inline constexpr std::string_view native_type_field = "type";
+/// The `protocol_version` of the sender.
+inline constexpr std::string_view native_version_field = "protocol";
 /// The broker passes the request on to its controller at this address.
 inline constexpr std::string_view native_controller_field = "controller";
 
@@ -31,28 +33,32 @@ inline constexpr std::string_view native_controller_field = "controller";
 /// blanks.
 inline constexpr std::string_view client_addresses_field = "clientAddresses";
 
-/// Strings and lists in a request. It keeps what a request takes in memory near its size.
-inline constexpr std::size_t native_request_sequences_max = 250'000;
+/// The memory that the lists of a decoded request may take.
+inline constexpr std::size_t native_list_bytes_max = std::size_t{16} * 1024 * 1024;
+
+/// The fields of a request of this type.
+command_fields native_fields(std::string_view type);
+/// Error: no_permission, if the sender has another protocol version.
+caf::error check_native_version(const command& request);
 
 std::string encode_native(const detail::message_functions& with, const void* message);
 caf::error decode_native(const detail::message_functions& with, std::string_view body,
-                         std::size_t sequences_max, void* message);
+                         std::size_t list_bytes_max, void* message);
 
 template <class Message>
-constexpr std::string_view native_type = caf::type_name<Message>::value;
+constexpr std::string_view native_type = wire_name(std::type_identity<Message>{});
 
 template <class Message>
 std::string encode_native(const Message& message) {
-  return encode_native(detail::carried<Message>::functions, &message);
+  return encode_native(detail::carried<Message>::get(), &message);
 }
 
 /// Allocates nothing for a length that the body cannot hold. Error: invalid_parameter.
 template <class Message>
 caf::expected<Message> decode_native(std::string_view body,
-                                     std::size_t sequences_max = native_request_sequences_max) {
+                                     std::size_t list_bytes_max = native_list_bytes_max) {
   Message result{};
-  if (auto problem =
-        decode_native(detail::carried<Message>::functions, body, sequences_max, &result))
+  if (auto problem = decode_native(detail::carried<Message>::get(), body, list_bytes_max, &result))
     return problem;
   return result;
 }

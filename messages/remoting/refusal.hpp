@@ -2,18 +2,14 @@
 
 #include <string>
 
-#include "messages/released_reasons.hpp"
 #include "messages/remoting/native_request.hpp"
 
 namespace cafmq::remoting {
 
-/// An error response with RocketMQ's nearest code. It states even the reason `none` where a client
-/// would otherwise look for one in the sentence.
+/// An error response with RocketMQ's nearest code.
 inline answer refusal_response(const caf::error& why) {
-  const auto code = cafmq::code_of(why);
-  answer result{code_of(code), sentence(why)};
-  if (const auto reason = reason_of(why);
-      reason != error_reason::none || has_released_reasons(code))
+  answer result{code_of(cafmq::code_of(why)), sentence(why)};
+  if (const auto reason = reason_of(why); reason != error_reason::none)
     result.fields.emplace_back(reason_field, std::to_string(static_cast<int>(reason)));
   return result;
 }

@@ -5,6 +5,7 @@
 
 #include "messages/admin.hpp"
 #include "messages/admin/broker_status.hpp"
+#include "messages/consuming.hpp"
 
 namespace cafmq::remoting {
 

@@ -2,15 +2,16 @@
 
 #include <string>
 
+#include "messages/client_software.hpp"
 #include "messages/handles/typed_handle.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/replication.hpp"
+#include "messages/replication_status.hpp"
 #include "messages/tunnel.hpp"
 
 namespace cafmq {
 
-/// The tunnel host to its broker, which from then on passes it `open_tunnel` and the probe, and
-/// sends it `role_changed`.
+/// The tunnel host to its broker, which from then on passes it the requests about its clients,
+/// and sends it `role_changed`.
 struct accept_tunnels {};
 
 struct role_changed {
@@ -19,11 +20,9 @@ struct role_changed {
 };
 
 using tunnel_host_handle =
-  typed_handle<tunnel_opened(open_tunnel), access_answer(access_request), void(role_changed)>;
-
-/// What a broker does for tunnels besides its published interface.
-using tunnel_broker_handle =
-  typed_handle<tunnel_opened(open_tunnel), access_answer(access_request), void(accept_tunnels)>;
+  typed_handle<tunnel_opened(open_tunnel), forwarding_status(get_forwarding_status),
+               void(announce_client), client_software_list(get_client_software),
+               void(role_changed)>;
 
 /// The broker's end of a tunnel, and the other end.
 using tunnel_handle =

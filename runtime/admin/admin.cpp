@@ -53,8 +53,8 @@ missing_broker forget_everywhere(const cluster_questions& cluster, const broker_
       for (const auto& one : site->replicas)
         if (!is_running(one))
           away.push_back({{}, one.broker, one.member, one.address, one.silent_ms});
-      for (const auto& one : site->others)
-        if (is_name_placeholder(one)) away.push_back({{}, one.broker, 0, {}, one.silent_ms});
+      for (const auto& uncopied : site->uncopied)
+        away.push_back({{}, uncopied, 0, {}, site_silence_ms});
     }
     for (const auto& broker : away) {
       if (broker.broker != name) continue;

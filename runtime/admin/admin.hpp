@@ -12,11 +12,18 @@
 #include "messages/admin/controller_set.hpp"
 #include "messages/admin/drain_status.hpp"
 #include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_description.hpp"
+#include "messages/admin/lag_report.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/admin/recall.hpp"
 #include "messages/admin/settings.hpp"
+#include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_overview.hpp"
 #include "messages/admin/traffic.hpp"
 #include "messages/admin/users.hpp"
+#include "messages/replica_state.hpp"
+#include "messages/store_findings.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/admin/admin_types.hpp"
 #include "runtime/client/client.hpp"
 #include "runtime/client/result.hpp"
@@ -60,8 +67,7 @@ public:
   /// The same for several at once, in their order: those that do not answer cost their time
   /// together.
   std::vector<result<broker_status>> statuses(const std::vector<broker_info>& brokers);
-  /// The problems in the status of its store, with their types. Failure: not_supported, before
-  /// release 1.3, or 1.4 over the remoting protocol.
+  /// The problems in the status of its store, with their types.
   result<std::vector<store_finding>> findings(const broker_info& broker);
   /// What went into each topic, and out of it to each group, since the start of a broker, by its
   /// address. Those that do not answer are left out.
@@ -91,8 +97,7 @@ public:
                                             const std::vector<std::string>& removed);
   /// Controllers at these addresses, as `broker_status` names them.
   result<std::vector<controller_report>> controllers(const std::vector<std::string>& addresses);
-  /// The replicas that the leading controller, at this address, has recorded. Failures: is_slave;
-  /// not_supported, before release 1.3.
+  /// The replicas that the leading controller, at this address, has recorded. Failure: is_slave.
   result<std::vector<broker_replicas>> replicas(const std::string& leader);
   /// Makes this member the master of its broker name, and waits until it takes messages. Nothing is
   /// lost. Failures: invalid_parameter, when no controllers decide, or the member has not all
@@ -185,7 +190,7 @@ public:
   result<deleted_group> delete_group(const group_name& group);
   /// Deletes a group's offsets and unacknowledged pops in one topic. Can be repeated. Failures:
   /// no_permission, while a member subscribes to the topic, and with lanes; topic_not_exist, if the
-  /// group has no offsets in it; not_supported, from brokers before release 1.4.
+  /// group has no offsets in it.
   result<deleted_group> remove_group_topic(const group_name& group, const topic_name& topic);
 
   /// Moves a group, also while it has members: they finish what they are at, and go on there. No
@@ -230,7 +235,7 @@ public:
   /// The message with this unique key that waits for a delivery time of its own is not delivered.
   /// Failures: message_not_found; invalid_parameter, when it is due within a second.
   result<message_recalled> recall_message(const std::string& id);
-  /// Without those that were recalled. It needs brokers of release 1.2.
+  /// Without those that were recalled.
   result<scheduled_list> scheduled_messages(const scheduled_query& query);
   /// Recalls one of those. Failures: as above.
   result<message_recalled> recall_scheduled(const scheduled_message& message);
@@ -251,6 +256,10 @@ public:
                                                     int count_max = 32);
 
 private:
+  template <class Reply, class Request>
+  friend result<Reply> ask_as_node(admin& cluster, const broker_info& broker,
+                                   const Request& request);
+
   std::unique_ptr<cluster_questions> cluster_;
 };
 

@@ -7,8 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "messages/access.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/cluster_info.hpp"
 #include "messages/admin/controller_status.hpp"
 #include "messages/admin/group_queue.hpp"
@@ -18,19 +16,14 @@
 #include "messages/admin/setting_changes.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/controlling.hpp"
-#include "messages/group_flow.hpp"
 #include "messages/group_target.hpp"
 #include "messages/lag.hpp"
 #include "messages/message_type.hpp"
-#include "messages/name_server.hpp"
-#include "messages/operations.hpp"
+#include "messages/queue_bounds.hpp"
 #include "messages/reachability.hpp"
 #include "messages/received_message.hpp"
-#include "messages/replica_state.hpp"
 #include "messages/sites.hpp"
-#include "messages/store_findings.hpp"
 #include "messages/topic.hpp"
-#include "messages/transactions.hpp"
 #include "runtime/client/result.hpp"
 
 // The arguments and results of `admin`.
@@ -176,20 +169,7 @@ struct group_overview {
   std::vector<group_summary> groups; ///< sorted by name
   std::vector<unreachable_broker> unreachable;
   std::vector<lane_status> lanes{}; ///< each parent is followed by its lanes
-  lag_details_table details{};      ///< without upper bounds from brokers before release 1.4
-
-  // Programs written for version 0.1 use it as the vector of groups.
-  operator std::vector<group_summary>() const { return groups; }
-  auto begin() { return groups.begin(); }
-  auto end() { return groups.end(); }
-  auto begin() const { return groups.begin(); }
-  auto end() const { return groups.end(); }
-  bool empty() const { return groups.empty(); }
-  std::size_t size() const { return groups.size(); }
-  const group_summary& front() const { return groups.front(); }
-  const group_summary& back() const { return groups.back(); }
-  const group_summary& at(std::size_t index) const { return groups.at(index); }
-  const group_summary& operator[](std::size_t index) const { return groups[index]; }
+  lag_details_table details{};
 };
 
 /// A consumer group, as the masters that answer know it.
@@ -209,7 +189,6 @@ struct consumer_group {
   bool is_paused = false;
   lag_details details{};
 
-  using position = group_queue; ///< its name in version 0.1
   /// Messages that the group has not consumed yet.
   std::int64_t lag() const { return summary.lag; }
 };
@@ -221,13 +200,12 @@ struct deleted_group {
 
 /// What to change of a group; the rest stays.
 struct group_alteration {
-  std::optional<std::int32_t> retries{}; ///< how often a failed message comes again
-  std::optional<bool> may_consume{};     ///< false: its members get nothing
-  // Brokers of release 1.0 do not take these.
+  std::optional<std::int32_t> retries{};   ///< how often a failed message comes again
+  std::optional<bool> may_consume{};       ///< false: its members get nothing
   std::optional<bool> is_fifo{};           ///< consumeMessageOrderly
   std::optional<topic_name> lite_parent{}; ///< empty: it is not a lite group
   std::optional<bool> has_exclusive_lite_topics{};
-  std::optional<std::int64_t> rate_limit{}; ///< as in `consumer_group`; needs release 1.2
+  std::optional<std::int64_t> rate_limit{}; ///< as in `consumer_group`
 };
 
 /// A change of a lane. Unset fields keep their values.
@@ -317,8 +295,8 @@ struct controller_report {
 struct name_server_report {
   std::string address; ///< host:port
   result<cluster_info> cluster;
-  name_server_status status{}; ///< empty before release 1.3, or 1.4 over the remoting protocol
-  site_listing site{};         ///< likewise
+  name_server_status status{};
+  site_listing site{}; ///< likewise
 };
 
 /// What the promotion of a site has done for one broker name.

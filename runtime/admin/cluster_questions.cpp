@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "messages/duration_text.hpp"
-#include "messages/request_rows.hpp"
+#include "messages/name_server.hpp"
+#include "messages/requests/request_rows.hpp"
 
 namespace cafmq {
 
@@ -46,8 +47,7 @@ cluster_questions::response cluster_questions::call_broker(const std::string& ad
                                                            const caf::message& request) const {
   const auto link = ask<broker_link>(core_->routes(), connect_broker{address});
   if (!link) return link.error();
-  if (!may_send(*link, capability_for(request))) return outdated_server_error();
-  return call(caf::actor_cast<caf::actor>(link->handle), request);
+  return call(link->handle, request);
 }
 
 cluster_questions::response
@@ -152,19 +152,14 @@ caf::actor_system& running_system(client_core& core) {
   return core.system();
 }
 
-cluster_questions::response cluster_questions::call(const caf::actor& to,
-                                                    const caf::message& request) const {
+cluster_questions::response cluster_questions::call_untyped(const caf::actor& to,
+                                                            const caf::message& request) const {
   open_calls calls{*core_};
   return calls.receive(calls.send(to, request));
 }
 
-capability cluster_questions::capability_for(const caf::message& request) {
-  const auto* row = find_request_row(request.content());
-  return row == nullptr ? capability::none : row->required;
-}
-
 cluster_questions::response cluster_questions::call_name_server(const caf::message& request) const {
-  auto first = call(caf::actor_cast<caf::actor>(core_->routes()), request);
+  auto first = call(core_->routes(), request);
   const auto& addresses = core_->config().namesrv_addr;
   if (addresses.size() < 2 || !is_empty(first)) return first;
   const auto own = ask<cluster_info>(core_->routes(), get_cluster_info{});
@@ -174,7 +169,7 @@ cluster_questions::response cluster_questions::call_name_server(const caf::messa
     if (!link) continue;
     const auto known = ask<cluster_info>(link->handle, get_cluster_info{});
     if (known && !(known->brokers.empty() && known->missing.empty()))
-      return call(caf::actor_cast<caf::actor>(link->handle), request);
+      return call(link->handle, request);
   }
   return first;
 }
@@ -189,8 +184,6 @@ cluster_questions::call_all(const std::vector<broker_info>& brokers,
   for (auto& id : ids)
     if (auto link = reply_in<broker_link>(calls.receive(*id)); !link)
       id = std::move(link.error());
-    else if (!may_send(*link, capability_for(request)))
-      id = outdated_server_error();
     else
       id = calls.send(link->handle, request);
   std::vector<response> answers;
@@ -208,8 +201,6 @@ cluster_questions::call_many(const broker_info& broker,
   if (requests.empty()) return {};
   const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
   if (!link) return std::vector<response>(requests.size(), link.error());
-  if (!may_send(*link, capability_for(requests.front())))
-    return std::vector<response>(requests.size(), outdated_server_error());
   open_calls calls{*core_};
   std::vector<caf::message_id> ids;
   std::vector<response> answers;

@@ -69,7 +69,7 @@ public:
   /// handed over meanwhile, its successor gets the request.
   template <class Reply, class Request>
   caf::expected<Reply> try_broker(const broker_info& broker, const Request& request) const {
-    static_assert(responds_with<whole_broker_handle, Request, Reply>);
+    static_assert(responds_with<broker_handle, Request, Reply>);
     const auto sent = make_message(request);
     return reply_in<Reply>(or_from_successor(call_broker(broker.address, sent), broker, sent));
   }
@@ -79,7 +79,7 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_all(const std::vector<broker_info>& brokers,
                                             const Request& request) const {
-    static_assert(responds_with<whole_broker_handle, Request, Reply>);
+    static_assert(responds_with<broker_handle, Request, Reply>);
     return replies_in<Reply>(call_all(brokers, make_message(request)));
   }
 
@@ -88,7 +88,7 @@ public:
   template <class Reply, class Request>
   std::vector<caf::expected<Reply>> ask_many(const broker_info& broker,
                                              const std::vector<Request>& requests) const {
-    static_assert(responds_with<whole_broker_handle, Request, Reply>);
+    static_assert(responds_with<broker_handle, Request, Reply>);
     std::vector<caf::message> messages;
     for (const auto& one : requests)
       messages.push_back(make_message(one));
@@ -99,29 +99,13 @@ public:
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
     static_assert(responds_with<Handle, Request, Reply>);
-    return reply_in<Reply>(call(caf::actor_cast<caf::actor>(handle), make_message(request)));
+    return reply_in<Reply>(call(handle, make_message(request)));
   }
 
-  /// The same for all requests of a server, over either protocol. Error: not_supported, if its
-  /// release lacks the request.
-  template <class Reply, class Request>
-  caf::expected<Reply> ask(const broker_link& link, const Request& request) const {
-    return ask_if_accepted<Reply, whole_broker_handle>(link, request);
-  }
-  template <class Reply, class Request>
-  caf::expected<Reply> ask(const controller_link& link, const Request& request) const {
-    return ask_if_accepted<Reply, whole_controller_handle>(link, request);
-  }
-  template <class Reply, class Request>
-  caf::expected<Reply> ask(const name_server_link& link, const Request& request) const {
-    return ask_if_accepted<Reply, whole_name_server_handle>(link, request);
-  }
-
-  /// Whether a request that needs this capability may be sent. A local handle stands for a
-  /// remoting connection, whose server refuses by itself what it does not know.
-  template <class Link>
-  bool may_send(const Link& link, capability required) const {
-    return link.capabilities.has(required) || link.handle.node() == core_->routes().node();
+  template <class Reply, class Link, class Request>
+  requires requires(Link link) { link.handle; }
+  caf::expected<Reply> ask(const Link& link, const Request& request) const {
+    return ask<Reply>(link.handle, request);
   }
 
   cluster_info info() const { return ask_name_server<cluster_info>(get_cluster_info{}); }
@@ -158,7 +142,11 @@ public:
 private:
   // Sending and waiting are compiled once, for messages of any type.
   using response = caf::expected<caf::message>;
-  response call(const caf::actor& to, const caf::message& request) const;
+  template <class Handle>
+  response call(const Handle& to, const caf::message& request) const {
+    return call_untyped(caf::actor_cast<caf::actor>(to), request);
+  }
+  response call_untyped(const caf::actor& to, const caf::message& request) const;
   /// A name server that has just started knows no broker yet. Another one responds for it.
   response call_name_server(const caf::message& request) const;
   std::vector<response> call_all(const std::vector<broker_info>& brokers,
@@ -170,16 +158,6 @@ private:
   /// Repeats a request that a former master has refused, if another one appears in time.
   response or_from_successor(response first, const broker_info& master,
                              const caf::message& request) const;
-
-  static capability capability_for(const caf::message& request);
-
-  template <class Reply, class Handle, class Link, class Request>
-  caf::expected<Reply> ask_if_accepted(const Link& link, const Request& request) const {
-    static_assert(responds_with<Handle, Request, Reply>);
-    const auto sent = make_message(request);
-    if (!may_send(link, capability_for(sent))) return outdated_server_error();
-    return reply_in<Reply>(call(caf::actor_cast<caf::actor>(link.handle), sent));
-  }
 
   template <class Handle, class Request, class Reply>
   static constexpr bool responds_with = std::is_same_v<reply_to<Handle, Request>, Reply>;

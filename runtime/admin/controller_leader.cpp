@@ -18,8 +18,7 @@ leader_search ask_for_leader(const cluster_questions& cluster,
     auto status = cluster.ask<controller_status>(link->handle, get_controller_status{});
     if (!status) continue;
     if (status->leader == status->id)
-      return {leading_controller{link->handle, std::move(*status), link->capabilities, address},
-              {}};
+      return {leading_controller{link->handle, std::move(*status), address}, {}};
     found.followers.push_back(std::move(*status));
   }
   return found;

@@ -11,7 +11,6 @@ namespace cafmq::administration {
 struct leading_controller {
   controller_handle handle;
   controller_status status;
-  capability_set capabilities;
   std::string address;
 };
 

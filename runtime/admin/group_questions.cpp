@@ -8,6 +8,7 @@
 #include "actors/rules/group_rules.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/gateway_requests.hpp"
+#include "messages/groups.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/lag_requests.hpp"
 #include "runtime/admin/operation_requests.hpp"
@@ -111,12 +112,8 @@ void add(const group_description& from, const broker_name& broker, consumer_grou
 
 group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
                            const group_name& group) {
-  const auto routes = cluster.core().routes();
-  const auto link = cluster.ask<broker_link>(routes, connect_broker{broker.address});
-  // No capability has this request, but a broker with this one knows it.
-  if (!link || !cluster.may_send(*link, capability::group_flow)) return {};
-  const auto found = cluster.ask<group_config>(*link, get_group_config{group});
-  return found ? decode_group_settings(found->json) : group_settings{};
+  const auto found = cluster.try_broker<group_config>(broker, get_group_config{group});
+  return found ? found->settings.value_or(group_settings{}) : group_settings{};
 }
 
 group_overview groups(const cluster_questions& cluster, bool fresh) {
@@ -183,22 +180,21 @@ group_settings settings_of(const cluster_questions& cluster, const group_name& g
 
 group_updated update_group(const cluster_questions& cluster, const group_name& group,
                            const group_alteration& change) {
-  configure_group request{group};
+  cafmq::update_group request{group};
   if (change.retries) request.retry_times_max = *change.retries;
   if (change.may_consume) request.consume_enable = *change.may_consume ? 1 : 0;
   if (change.is_fifo) request.consume_orderly = *change.is_fifo ? 1 : 0;
-  if (change.lite_parent) request.attributes[lite_parent_attribute] = change.lite_parent->value;
+  if (change.lite_parent)
+    request.attributes[lite_parent_attribute] = set_or_removed(change.lite_parent->value);
   if (const auto& is_exclusive = change.has_exclusive_lite_topics)
     request.attributes[lite_model_attribute] =
       *is_exclusive ? lite_model_exclusive : lite_model_shared;
   if (change.rate_limit)
     request.attributes[rate_limit_attribute] =
-      *change.rate_limit == 0 ? "" : std::to_string(*change.rate_limit);
-  const bool is_for_any_release = !change.is_fifo && request.attributes.empty();
+      set_or_removed(*change.rate_limit == 0 ? "" : std::to_string(*change.rate_limit));
   group_updated whole{{}, true};
   for (const auto& broker : cluster.masters()) {
-    auto one = is_for_any_release ? cluster.ask_broker<group_updated>(broker, update_of(request))
-                                  : configure_group_on(cluster, broker, request);
+    auto one = cluster.ask_broker<group_updated>(broker, request);
     whole = {std::move(one.settings), whole.is_new && one.is_new};
   }
   return whole;

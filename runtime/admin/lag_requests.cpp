@@ -4,6 +4,7 @@
 #include <future>
 
 #include "messages/admin/group_list.hpp"
+#include "messages/groups.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "runtime/admin/group_questions.hpp"
@@ -13,45 +14,11 @@ namespace cafmq::administration {
 
 namespace {
 
-/// Releases up to 1.3 do not say whether a lag is exact. The offsets give its upper bound.
-caf::expected<lag_report> lag_of_earlier_release(const cluster_questions& cluster,
-                                                 const broker_info& broker,
-                                                 const get_lag& request) {
-  lag_report report;
-  if (request.group.value.empty()) {
-    auto list = cluster.try_broker<group_list>(broker, list_groups{request.fresh});
-    if (!list) return list.error();
-    report.groups.reserve(list->groups.size());
-    for (auto& summary : list->groups)
-      report.groups.push_back({{std::move(summary), {}, {}}});
-  } else {
-    auto found = cluster.try_broker<group_description>(
-      broker, cafmq::describe_group{request.group, request.fresh});
-    if (!found) return found.error();
-    report.groups.push_back({std::move(*found)});
-  }
-  for (auto& one : report.groups) {
-    if (one.group.summary.lag > 0) one.details.accuracy = lag_accuracy::estimated;
-    if (one.group.summary.model == message_model::broadcasting)
-      one.details.accuracy = lag_accuracy::unknown;
-    for (const auto& queue : one.group.queues)
-      add_details({lag_accuracy::exact, {{queue.queue.topic, queue.lag()}}}, one.details);
-  }
-  return report;
-}
-
 caf::expected<lag_report> lag_report_of(const cluster_questions& cluster, const broker_info& broker,
                                         const get_lag& request) {
   const auto encoded = cluster.try_broker<encoded_lag_report>(broker, request);
-  if (!encoded && code_of(encoded.error()) == errc::not_supported)
-    return lag_of_earlier_release(cluster, broker, request);
   if (!encoded) return encoded.error();
-  auto report = remoting::decode_native<lag_report>(encoded->bytes, SIZE_MAX);
-  if (!report) return report;
-  for (auto& one : report->groups)
-    for (std::size_t i = 0; i < std::min(one.excluded.size(), one.group.queues.size()); ++i)
-      one.group.queues[i].excluded = one.excluded[i];
-  return report;
+  return remoting::decode_native<lag_report>(encoded->bytes, SIZE_MAX);
 }
 
 } // namespace
@@ -108,10 +75,6 @@ deleted_group remove_topic_from_group(const cluster_questions& cluster, const gr
     const auto broker = cluster.masters({.broker = name.value}).front();
     const auto done =
       cluster.try_broker<offsets_committed>(broker, remove_group_topic{group, topic});
-    if (!done && code_of(done.error()) == errc::not_supported)
-      refuse(errc::not_supported, "broker " + name.value
-                                    + " cannot remove a topic from a group; upgrade it to CafMQ "
-                                      "1.4 or later, and repeat this");
     if (!done) refuse(broker, done.error());
   }
   return result;

@@ -5,7 +5,7 @@
 
 namespace cafmq::administration {
 
-/// Asks the brokers at the same time, also those of earlier releases. In their order.
+/// Asks the brokers at the same time. In their order.
 std::vector<caf::expected<lag_report>> lag_reports_of(const cluster_questions& cluster,
                                                       const std::vector<broker_info>& brokers,
                                                       const get_lag& request);

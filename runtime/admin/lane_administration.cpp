@@ -27,16 +27,16 @@ void add_lane(std::vector<lane_status>& all, const lane_status& part) {
   if (sum->problem.empty()) sum->problem = part.problem;
 }
 
-configure_group lane_request(const group_name& parent, const group_name& lane,
-                             const lane_alteration& change) {
-  configure_group request{.group = lane, .attributes = {{lane_parent_attribute, parent.value}}};
+cafmq::update_group lane_request(const group_name& parent, const group_name& lane,
+                                 const lane_alteration& change) {
+  cafmq::update_group request{.group = lane, .attributes = {{lane_parent_attribute, parent.value}}};
   auto& wanted = request.attributes;
   if (change.action == lane_alteration::verb::create)
     for (const auto* name : {lane_closed_attribute, lane_filter_attribute, lane_percent_attribute,
                              lane_absence_attribute})
-      wanted[name] = "";
+      wanted[name] = std::nullopt;
   if (change.action == lane_alteration::verb::close) wanted[lane_closed_attribute] = "true";
-  if (change.filter) wanted[lane_filter_attribute] = *change.filter;
+  if (change.filter) wanted[lane_filter_attribute] = set_or_removed(*change.filter);
   if (change.percent) wanted[lane_percent_attribute] = std::to_string(*change.percent);
   if (change.absence) wanted[lane_absence_attribute] = std::to_string(change.absence->count());
   return request;
@@ -86,7 +86,7 @@ lane_status update_lane(const cluster_questions& cluster, const group_name& pare
   std::optional<failure> first_failure; // a rollback must reach all others
   for (const auto& broker : masters)
     try {
-      configure_group_on(cluster, broker, lane_request(parent, lane, change));
+      cluster.ask_broker<group_updated>(broker, lane_request(parent, lane, change));
     } catch (const refused& end) {
       if (!first_failure) first_failure = end.why;
     }

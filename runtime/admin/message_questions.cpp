@@ -14,6 +14,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/compaction.hpp"
+#include "messages/consuming.hpp"
 #include "messages/names.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/system/host_address.hpp"

@@ -32,7 +32,6 @@ broker_name choose_target(const cluster_questions& cluster, const broker_info& d
 }
 
 /// For each replica by its address: the assignment that records a change for the whole cluster.
-/// Releases before 1.2 have no such setting.
 std::map<std::string, std::string> cluster_records(const cluster_questions& cluster,
                                                    const change_settings& wanted,
                                                    const changed_replicas& chosen) {
@@ -54,11 +53,6 @@ std::map<std::string, std::string> cluster_records(const cluster_questions& clus
 }
 
 } // namespace
-
-group_updated configure_group_on(const cluster_questions& cluster, const broker_info& broker,
-                                 const configure_group& request) {
-  return cluster.ask_broker<group_updated>(broker, request);
-}
 
 changed_replicas change_settings_on(const cluster_questions& cluster, const change_settings& wanted,
                                     const broker_choice& where, const std::string& address) {

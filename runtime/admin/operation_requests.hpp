@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "messages/admin/group_configuration.hpp"
 #include "runtime/admin/admin.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
@@ -13,8 +12,6 @@ namespace cafmq::administration {
 
 changed_replicas change_settings_on(const cluster_questions& cluster, const change_settings& wanted,
                                     const broker_choice& where, const std::string& address = {});
-group_updated configure_group_on(const cluster_questions& cluster, const broker_info& broker,
-                                 const configure_group& request);
 broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,
                         const broker_name& target);
 drain_status drain_progress(const cluster_questions& cluster, const broker_name& broker);

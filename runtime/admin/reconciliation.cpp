@@ -18,6 +18,7 @@
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/compaction.hpp"
+#include "messages/consuming.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/names.hpp"
@@ -65,11 +66,9 @@ broker_info target_of(const cluster_questions& cluster, const store_directory& s
   return masters.front();
 }
 
-std::string users_in(const broker_info& broker, const caf::expected<access_answer>& response) {
+std::string users_in(const broker_info& broker, const caf::expected<users_exchanged>& response) {
   if (!response) refuse(broker, response.error());
-  if (response->code != 0)
-    refuse(broker, make_error(errc::service_not_available, response->remark));
-  return response->body;
+  return response->table;
 }
 
 /// Gives the users of a learner to each broker of its cluster, so that a revocation holds at once.
@@ -77,21 +76,24 @@ std::string users_in(const broker_info& broker, const caf::expected<access_answe
 bool merge_users_of(const cluster_questions& cluster, const site_replica& learner) {
   const auto master = cluster.masters({.broker = learner.broker.value}).front();
   const auto exchange = [&](const std::string& digest, const std::string& table) {
-    return users_exchange(master.cluster.value, digest, table);
+    return exchange_users{master.cluster.value, digest, table};
   };
-  const auto before = cluster.try_broker<access_answer>(master, exchange({}, {}));
+  const auto before = cluster.try_broker<users_exchanged>(master, exchange({}, {}));
   // The cluster has no users, or this is no operator. The learner's report says that it needs one.
   if (!before && is_refusal(code_of(before.error()))) return false;
   const auto known = sha256_hex(users_in(master, before));
   const broker_info source{master.cluster, learner.broker, learner.member, learner.address};
-  const auto response =
-    cluster.ask_broker<learner_response>(source, learner_request{{}, unmerged_users_type, known});
+  const auto response = cluster.ask_broker<learner_response>(
+    source, learner_request{{},
+                            std::string{remoting::native_type<exchange_users>},
+                            remoting::encode_native(exchange(known, {})),
+                            true});
   const auto users =
-    users_in(source, remoting::decode_native<access_answer>(response.body, SIZE_MAX));
+    users_in(source, remoting::decode_native<users_exchanged>(response.body, SIZE_MAX));
   if (users.empty()) return false;
   auto brokers = cluster.brokers();
   std::erase_if(brokers, [&](const broker_info& one) { return one.cluster != master.cluster; });
-  const auto after = cluster.ask_all<access_answer>(brokers, exchange(known, users));
+  const auto after = cluster.ask_all<users_exchanged>(brokers, exchange(known, users));
   bool is_changed = false;
   for (std::size_t i = 0; i < brokers.size(); ++i)
     is_changed |= !users_in(brokers[i], after[i]).empty();
@@ -106,7 +108,7 @@ void restore_users(const cluster_questions& cluster, reconciliation& report) {
     listings.push_back(std::move(one.site));
   std::set<std::string> restored;
   for (const auto& one : merged(listings)) {
-    if (one.site.empty() || !is_running(one) || split_problems(one).store.empty()) continue;
+    if (one.site.empty() || !is_running(one) || one.store_problem.empty()) continue;
     try {
       if (merge_users_of(cluster, one)) restored.insert("the changes of users in site " + one.site);
     } catch (const refused& end) {
@@ -225,14 +227,17 @@ private:
     if (own.is_deleted || (own.revision == 0 && behavior(own) == behavior(usual))) return;
     const auto found = cluster_.ask<group_config>(link_, get_group_config{group});
     if (!found && code_of(found.error()) != errc::group_not_exist) refuse(master_, found.error());
-    const auto there = found ? decode_group_settings(found->json) : usual;
+    const auto there = found ? found->settings.value_or(usual) : usual;
     if (behavior(there) == behavior(own)) return;
     if (there.revision > 0 || behavior(there) != behavior(usual) || !own.consume_enable
         || own.attributes.contains(lane_parent_attribute))
       return report_.skipped.push_back("the settings of group " + group.value);
-    administration::configure_group_on(
-      cluster_, master_,
-      {group, own.retry_times_max, 1, own.consume_orderly ? 1 : 0, own.attributes});
+    cluster_.ask_broker<group_updated>(
+      master_, update_group{group,
+                            own.retry_times_max,
+                            1,
+                            own.consume_orderly ? 1 : 0,
+                            {own.attributes.begin(), own.attributes.end()}});
     report_.restored.push_back("group " + group.value);
   }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "messages/admin/promotion.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/admin/controller_leader.hpp"
 #include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/operation_requests.hpp"
@@ -129,20 +130,6 @@ reign change_master(const cluster_questions& cluster, const Handle& controller,
   return std::move(*answer);
 }
 
-/// Controllers of earlier releases know only `promote_member`, and pin nothing.
-reign switch_for_restart(const cluster_questions& cluster, const leading_controller& controller,
-                         const switch_master& wanted, change_watch& watch) {
-  try {
-    if (cluster.may_send(controller, capability::balancing))
-      return change_master(cluster, caf::actor_cast<whole_controller_handle>(controller.handle),
-                           wanted, watch);
-  } catch (const refused& one) {
-    if (one.why.code != errc::not_supported) throw;
-  }
-  return change_master(cluster, controller.handle, promote_member{wanted.broker, wanted.successor},
-                       watch);
-}
-
 std::vector<member_report>::const_iterator find_member(const std::vector<member_report>& members,
                                                        const broker_name& name,
                                                        std::int64_t member) {
@@ -218,8 +205,7 @@ caf::expected<std::optional<std::string>> forgettable(const cluster_questions& c
   if (known == leader.status.reigns.end()) return nothing;
   if (!is_registered) return std::optional{known->address};
   const auto listing = replicas_at(cluster, leader.address);
-  if (!listing && code_of(listing.error()) == errc::is_slave) return listing.error();
-  if (!listing) return nothing; // an earlier release
+  if (!listing) return listing.error();
   for (const auto& [current, replicas] : listing->brokers)
     for (const auto& one : replicas)
       if (current.broker == name && !one.is_running
@@ -330,7 +316,7 @@ std::optional<std::string> forget_at_controllers(const cluster_questions& cluste
     if (!deadline) deadline = steady_clock::now() + forget_patience;
     const auto address = forgettable(cluster, *leader, name, is_registered);
     if (address && !*address) return in_doubt;
-    const auto controller = caf::actor_cast<controller_set_handle>(leader->handle);
+    const auto controller = leader->handle;
     const auto last =
       address ? cluster.ask<reign>(controller, forget_reign{name}) : address.error();
     if (last) return *address;
@@ -347,9 +333,7 @@ controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& added,
                                      const std::vector<std::string>& removed) {
   auto wanted = controllers_before_change(cluster, added, removed);
-  // A broker of an earlier release fails here. It would not understand the news of the change.
-  change_settings_on(cluster, {.assignments = {}, .only_checks = true}, {});
-  const auto leader = caf::actor_cast<controller_set_handle>(leader_of(cluster, wanted).handle);
+  const auto leader = leader_of(cluster, wanted).handle;
   const auto now = cluster.ask<controller_set>(leader, get_controller_set{});
   if (!now) refuse(now.error());
   if (now->members.size() > 1 || now->generation > 0) { // a single one need not know its address
@@ -424,9 +408,8 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
   const auto to = link_to(cluster, successor->broker);
   change_watch watch{cluster,
                      former == members.end() ? broker_handle{} : link_to(cluster, former->broker)};
-  auto now = reason == promoted_for::restart
-               ? switch_for_restart(cluster, controller, {name, member}, watch)
-               : change_master(cluster, controller.handle, promote_member{name, member}, watch);
+  auto now = change_master(cluster, controller.handle,
+                           promote_member{name, member, reason != promoted_for::restart}, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, false};
 }
@@ -438,11 +421,11 @@ promotion force_promote(const cluster_questions& cluster, const broker_name& nam
   const auto successor = find_member(members, name, member);
   const auto& addresses = successor->status.controllers;
   const auto to = link_to(cluster, successor->broker);
-  const auto decider = addresses.empty()
-                         ? caf::actor_cast<overruling_handle>(to)
-                         : caf::actor_cast<overruling_handle>(leader_of(cluster, addresses).handle);
+  const force_master request{name, member};
   change_watch watch{cluster, broker_handle{}};
-  auto now = change_master(cluster, decider, force_master{name, member}, watch);
+  auto now = addresses.empty()
+               ? change_master(cluster, to, request, watch)
+               : change_master(cluster, leader_of(cluster, addresses).handle, request, watch);
   const auto pause = watch.await(to);
   return {std::move(now), pause, successor->status.replication.duty == broker_duty::leading};
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/producing.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
 namespace cafmq::administration {

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "messages/admin/topic_recall.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
@@ -65,7 +64,8 @@ message_recalled recall_scheduled(const cluster_questions& cluster, const schedu
            "message " + one.message.msg_id()
              + " cannot be recalled: it waits on a delay level, or is a retry");
   const auto master = cluster.masters({.broker = one.message.broker()}).front();
-  return cluster.ask_broker<message_recalled>(master, recall_in_topic{id, one.topic, one.due});
+  return cluster.ask_broker<message_recalled>(master,
+                                              cafmq::recall_message{id, one.topic, one.due});
 }
 
 } // namespace cafmq::administration

@@ -92,14 +92,11 @@ public:
     std::string known;
     for (const auto& one : names)
       known += (known.empty() ? "" : " and ") + one;
-    refuse(
-      errc::invalid_parameter,
-      names.empty()
-        ? "no name server knows a site. The brokers need broker.siteName. Nodes of release 1.3 "
-          "also need an operator's certificate, or a trusted address"
-      : names.contains(site_)
-        ? "no name server of site " + site_ + " responds; give their addresses with -n"
-        : "there is no site " + site_ + "; the sites are " + known);
+    refuse(errc::invalid_parameter,
+           names.empty() ? "no name server knows a site. The brokers need broker.siteName"
+           : names.contains(site_)
+             ? "no name server of site " + site_ + " responds; give their addresses with -n"
+             : "there is no site " + site_ + "; the sites are " + known);
   }
 
   void look() {
@@ -117,9 +114,9 @@ public:
         other_name_server_ = nullptr;
     }
     sites_ = seen_from(site_, merged(listings));
-    // The plan then has these names, as blocked ones.
-    std::ranges::copy_if(listings.front().others, std::back_inserter(sites_.own),
-                         is_name_placeholder);
+    // With a replica that has never run, the plan has these names as blocked ones.
+    for (const auto& name : listings.front().uncopied)
+      sites_.own.push_back({.broker = name, .role = {-1, true}, .silent_ms = site_silence_ms});
   }
 
   /// Before anything changes, because the other site would stop in vain.
@@ -200,8 +197,7 @@ private:
   }
 
   void try_name_server(const name_server_link& link, std::set<std::string>& names) {
-    if (!cluster_.may_send(link, capability::site_reports)) return;
-    const auto handle = caf::actor_cast<site_registry_handle>(link.handle);
+    const auto& handle = link.handle;
     const auto listing = cluster_.ask<site_listing>(handle, get_site{});
     if (!listing) return;
     for (const auto& one : merged({*listing}))
@@ -220,7 +216,7 @@ private:
     return leader ? std::optional{leader->status} : std::nullopt;
   }
 
-  /// With nodes of release 1.3, the standby's name servers know only broker names with a learner.
+  /// The standby's name servers may not have heard yet of a broker name without a learner.
   /// Controllers also list retired names, and those of other clusters.
   bool is_unlisted(const reign& current, const site_replica& listed) const {
     if (std::ranges::count(sites_.own, current.broker, &site_replica::broker) > 0) return false;
@@ -285,10 +281,10 @@ private:
   std::vector<caf::expected<site_replica>>
   send_orders(const std::vector<broker_move::order>& orders) const {
     return in_parallel(orders, [&](const broker_move::order& one) {
-      auto response = ask_at<site_replica, learner_source_handle>(one.address, one.what);
+      auto response = ask_at<site_replica, broker_handle>(one.address, one.what);
       for (const auto end = steady_clock::now() + learner_patience;
            !response && code_of(response.error()) == errc::system_busy && steady_clock::now() < end;
-           response = ask_at<site_replica, learner_source_handle>(one.address, one.what))
+           response = ask_at<site_replica, broker_handle>(one.address, one.what))
         std::this_thread::sleep_for(poll_interval);
       return response;
     });
@@ -298,7 +294,7 @@ private:
     const auto orders = renewing_orders(sites_);
     const auto responses = send_orders(orders);
     for (std::size_t i = 0; i < orders.size(); ++i)
-      if (!responses[i] || chosen_at(responses[i]->role) == 0)
+      if (!responses[i] || responses[i]->role.chosen_at == 0)
         results_[info_of(orders[i].address).name].outcome.problem =
           "the replica at " + orders[i].address + " has not recorded this decision: "
           + (responses[i] ? "upgrade it" : sentence(responses[i].error()));
@@ -357,7 +353,7 @@ private:
     const auto link = cluster_.ask<broker_link>(cluster_.core().routes(),
                                                 connect_broker{node_endpoint(cluster_, address)});
     if (!link) return link.error();
-    return cluster_.ask<Reply>(caf::actor_cast<Handle>(link->handle), request);
+    return cluster_.ask<Reply>(link->handle, request);
   }
 
   void give_orders(const std::vector<broker_move>& plan, bool is_forced) {
@@ -389,7 +385,7 @@ private:
     const auto wanted = fitting_replicas_min(master, sites_.own);
     // Of a site that was active, only a value that refuses all sends is corrected.
     if (wanted == master.replicas_min || (to.was_active && wanted > master.replicas_min)) return;
-    const auto changed = ask_at<settings_changed, operations_handle>(
+    const auto changed = ask_at<settings_changed, broker_handle>(
       master.address, change_settings{{"broker.minInSyncReplicas=" + std::to_string(wanted)}});
     if (changed || code_of(changed.error()) == errc::outcome_unknown)
       to.replicas_min = wanted;
@@ -418,7 +414,7 @@ private:
 
   const cluster_questions& cluster_;
   std::string site_;
-  site_registry_handle name_server_, other_name_server_;
+  name_server_handle name_server_, other_name_server_;
   site_view sites_;
   std::set<std::pair<std::string, std::int64_t>> obeyed_;
   std::map<broker_name, std::string> refusals_;

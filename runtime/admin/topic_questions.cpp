@@ -13,6 +13,8 @@
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 #include "messages/duration_text.hpp"
+#include "messages/name_server.hpp"
+#include "messages/send_receipt.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/unread_queues.hpp"
 #include "runtime/system/actor_system.hpp"

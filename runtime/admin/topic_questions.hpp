@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "messages/admin/topic_changes.hpp"
+#include "messages/producing.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 
 namespace cafmq::administration {

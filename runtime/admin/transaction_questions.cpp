@@ -10,6 +10,7 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"
 
@@ -106,35 +107,12 @@ bool was_delivered(const cluster_questions& cluster, const found_half& parked) {
   return is_there;
 }
 
-/// A broker of an earlier release stores no decision, and answers `gone`.
+/// The broker delivers a parked message when it records the commit.
 transaction_end record_decision(const cluster_questions& cluster, found_half parked,
                                 transaction_state state) {
   parked.transaction.facts.producer_group.value = transaction_group;
   parked.transaction.facts.half = parked.offset;
   return end(cluster, parked, state);
-}
-
-/// Since release 1.2, a broker delivers a parked message when it records the commit.
-bool delivers_parked(const cluster_questions& cluster, const broker_info& broker) {
-  const auto status = cluster.try_broker<broker_status>(broker, get_broker_status{});
-  return status && logs_metadata(*status);
-}
-
-/// Otherwise it is sent like a new one, but with its id.
-void deliver(const cluster_questions& cluster, const found_half& parked) {
-  const auto found = cluster.ask_broker<found_messages>(
-    parked.broker, cafmq::view_message{parked.transaction.facts.position});
-  for_each_record(found.records.span(), [&](const record_view& record) {
-    auto own = bring_back(record);
-    if (!own) return;
-    send_batch batch;
-    batch.producer_group = parked.transaction.facts.producer_group;
-    batch.topic = own->own.topic;
-    batch.queue = own->own.id;
-    batch.drafts = byte_block{std::move(own->draft)};
-    batch.repeated = true; // as this call may be
-    static_cast<void>(cluster.ask_broker<send_receipt>(parked.broker, batch));
-  });
 }
 
 } // namespace
@@ -194,13 +172,8 @@ transaction_end resolve_transaction(const cluster_questions& cluster, const std:
   if (!parked) refuse_unknown_transaction(cluster, id);
   if (const auto& decision = parked->decision)
     return decision->is_commit ? transaction_end::committed : transaction_end::rolled_back;
-  bool is_delivered = was_delivered(cluster, *parked);
-  if (is_delivered) {
-    state = transaction_state::commit;
-  } else if (state == transaction_state::commit && !delivers_parked(cluster, parked->broker)) {
-    deliver(cluster, *parked);
-    is_delivered = true;
-  }
+  const bool is_delivered = was_delivered(cluster, *parked);
+  if (is_delivered) state = transaction_state::commit;
   if (state == transaction_state::unknown) return transaction_end::parked;
   how = record_decision(cluster, *parked, state);
   if (is_delivered || how == transaction_end::committed) return transaction_end::committed;

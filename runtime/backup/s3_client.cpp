@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "messages/errors.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/backup/xml_tree.hpp"
 #include "runtime/format/table.hpp"
 

@@ -34,7 +34,7 @@ std::string unread_text(const result<std::vector<unread_messages>>& unread,
                         const std::string& fate) {
   constexpr int named_max = 5;
   if (!unread)
-    return "any unread messages " + fate + ", and they cannot be counted: " + unread.sentence();
+    return "any unread messages " + fate + ", and they cannot be counted: " + unread.message();
   std::map<message_queue, std::int64_t> queues; // the groups of a queue share its messages
   std::map<std::string, std::int64_t> groups;
   for (const auto& one : *unread) {

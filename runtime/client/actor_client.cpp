@@ -173,8 +173,7 @@ caf::expected<message_producer> actor_client::spawn_producer(const producer_conf
     if (auto named = check_name(group_name{config.producer_group}); !named) return named.error();
     auto actor =
       start_producer(*state_->core, config,
-                     {.is_bounded = true,
-                      .waits_for_broker = true,
+                     {.waits_for_broker = true,
                       .tracer = send_tracer_of(state_->trace_of(config.producer_group))});
     state_->producers.add(actor, producer_close_limit);
     return actor;

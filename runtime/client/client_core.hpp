@@ -10,6 +10,7 @@
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
 #include "messages/codec/message_id.hpp"
+#include "messages/connector.hpp"
 #include "runtime/client/news_delivery.hpp"
 #include "runtime/client/process_mark.hpp"
 #include "runtime/client/result.hpp"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "actors/client/consumer/consumer_actor.hpp"
-#include "actors/client/producer/actor_send_options.hpp"
+#include "actors/client/producer/producer_actor.hpp"
 #include "messages/client_popping.hpp"
 #include "runtime/client/client_core.hpp"
 #include "runtime/client/simple_consumer.hpp"

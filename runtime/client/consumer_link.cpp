@@ -4,6 +4,7 @@
 
 #include "actors/client/producer/message_encoder.hpp"
 #include "actors/rules/subscription_expression.hpp"
+#include "messages/name_server.hpp"
 #include "runtime/client/client_spawning.hpp"
 
 namespace cafmq {

@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "actors/broker/protocol/job_messages.hpp"
 #include "actors/client/consumer/batch_sizing.hpp"
 #include "actors/support/log_redirection.hpp"
 #include "actors/support/thread_name.hpp"

@@ -9,6 +9,7 @@
 #include "messages/client_consuming.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/received_message.hpp"
+#include "messages/subscription.hpp"
 #include "runtime/client/consume_outcome.hpp"
 
 namespace cafmq {

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "messages/batch_messages.hpp"
+#include "messages/groups.hpp"
+#include "messages/queue_bounds.hpp"
 #include "runtime/client/consumer_link.hpp"
 #include "runtime/client/listener_job.hpp"
 #include "runtime/client/message_trace.hpp"

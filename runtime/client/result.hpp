@@ -44,8 +44,6 @@ public:
   errc code() const { return has_value() ? errc::none : std::get<1>(content_).code; }
   /// The error message. Empty when there is a value.
   std::string message() const { return has_value() ? std::string{} : error().message(); }
-  /// The same as message().
-  std::string sentence() const { return message(); }
   /// Throws std::bad_variant_access if it holds a value.
   const failure& error() const { return std::get<1>(content_); }
 

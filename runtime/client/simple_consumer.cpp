@@ -164,7 +164,7 @@ result<done> simple_consumer::give_up(const popped_message& message) {
 std::string simple_consumer::problem() const {
   const auto status = inside_->ask<consumer_status>(get_consumer_status{},
                                                     inside_->core().config().mq_client_api_timeout);
-  return status ? status->problem : status.sentence();
+  return status ? status->problem : status.message();
 }
 
 const std::string& simple_consumer::id() const { return inside_->id(); }

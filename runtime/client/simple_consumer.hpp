@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "config/client_config.hpp"
-#include "messages/groups.hpp"
 #include "messages/popping.hpp"
 #include "messages/received_message.hpp"
 #include "runtime/client/client.hpp"

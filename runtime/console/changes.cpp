@@ -73,7 +73,7 @@ std::string change_access(page_ground& ground, const page_request& request) {
     const auto done = cluster.access(broker, wanted);
     if (!done || done->code != 0)
       problems.push_back(broker.name.value + " at " + broker.address + ": "
-                         + (done ? done->remark : done.sentence()));
+                         + (done ? done->remark : done.message()));
   }
   std::vector<std::string> missing;
   for (const auto& one : value_of(ground.watch.cluster().missing_brokers()))

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "messages/replication_status.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"
 
 namespace cafmq::web {

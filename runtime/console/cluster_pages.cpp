@@ -11,6 +11,7 @@
 #include "messages/admin/lag_report.hpp"
 #include "messages/codec/shallow_json.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/node_requests.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/admin/tier_settings.hpp"
@@ -306,9 +307,9 @@ software_at_masters(admin& cluster, const cluster_report& report, std::vector<cl
   std::map<client_id, client_software> known;
   for (const auto& one : report.brokers) {
     if (clients.empty() || one.broker.id != 0 || !one.status) continue;
-    const auto query = software_query(clients);
-    if (const auto response = cluster.access(one.broker, query))
-      known.merge(software_in(query, *response));
+    if (auto response =
+          ask_as_node<client_software_list>(cluster, one.broker, get_client_software{clients}))
+      known.merge(response->known);
     std::erase_if(clients, [&](const client_id& client) { return known.contains(client); });
   }
   return known;
@@ -361,11 +362,11 @@ std::string show_settings(page_ground& ground, const page_request&) {
     json_line line;
     line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
     if (!one.status)
-      line.text("problem", one.status.sentence()); // else each of them would take its time here
+      line.text("problem", one.status.message()); // else each of them would take its time here
     else if (const auto found = ground.watch.cluster().settings(one.broker))
       line.texts("lines", found->lines);
     else
-      line.text("problem", found.sentence());
+      line.text("problem", found.message());
     brokers.push_back(line.str());
   }
   std::vector<std::string> own;
@@ -410,7 +411,7 @@ std::string show_access(page_ground& ground, const page_request&) {
         line.raw("users", without_passwords(users->body))
           .raw("policies", policies->body.empty() ? "[]" : policies->body);
       else
-        line.text("problem", users ? policies.sentence() : users.sentence())
+        line.text("problem", users ? policies.message() : users.message())
           .flag("isAuthenticationOff", has_authentication_off(ground.watch.cluster(), one.broker));
     } else {
       line.text("problem",

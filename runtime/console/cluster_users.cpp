@@ -7,6 +7,7 @@
 #include "actors/security/message_access.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/codec/trace_records.hpp"
+#include "runtime/admin/node_requests.hpp"
 
 namespace cafmq::web {
 
@@ -33,7 +34,7 @@ caf::expected<rules_by_cluster> cluster_users::current(admin& cluster) {
 
 caf::error cluster_users::fetch(admin& cluster) {
   const auto listed = cluster.brokers();
-  if (!listed) return make_error(listed.code(), listed.sentence());
+  if (!listed) return make_error(listed.code(), listed.message());
   auto brokers = *listed;
   if (brokers.empty()) return make_error(errc::service_not_available, "no broker is running");
   std::stable_partition(brokers.begin(), brokers.end(), [&](const broker_info& one) {
@@ -45,16 +46,14 @@ caf::error cluster_users::fetch(admin& cluster) {
     const auto& name = broker.cluster.value;
     if (found.contains(name)) continue;
     const auto& known = rules_[name];
-    const auto answer = cluster.access(broker, gateway::ask_for_rules(known));
+    const auto answer = ask_as_node<access_rules>(cluster, broker, get_access_rules{known.digest});
     if (!answer && answer.code() == errc::no_permission) continue; // it has no users
-    auto rules =
-      answer ? gateway::rules_in(*answer, known) : make_error(answer.code(), answer.sentence());
-    if (!rules) {
-      failures[name] = rules.error();
+    if (!answer) {
+      failures[name] = make_error(answer.code(), answer.message());
       continue;
     }
     failures.erase(name);
-    found[name] = std::move(*rules);
+    found[name] = gateway::rules_in(*answer, known);
     sources_[name] = broker.address;
   }
   rules_ = std::move(found);

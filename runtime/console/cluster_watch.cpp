@@ -60,7 +60,7 @@ std::shared_ptr<const cluster_look> cluster_watch::look(bool with_groups) {
   auto report = look_at(cluster_);
   seen->at = system_wall_clock()();
   if (!report) {
-    seen->problem = report.sentence();
+    seen->problem = report.message();
     return seen;
   }
   seen->cluster.report = *std::move(report);

@@ -79,7 +79,7 @@ T value_of(result<T> outcome) {
   const auto code = outcome.code();
   const auto is_unknown = code == errc::topic_not_exist || code == errc::group_not_exist
                           || code == errc::message_not_found;
-  throw page_refused(is_unknown ? status::not_found : status::refused, outcome.sentence());
+  throw page_refused(is_unknown ? status::not_found : status::refused, outcome.message());
 }
 
 } // namespace cafmq::web

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "messages/admin/traffic.hpp"
-#include "messages/figures.hpp"
 
 namespace cafmq::web {
 

@@ -7,6 +7,7 @@
 #include "messages/admin/lag_report.hpp"
 #include "messages/errors.hpp"
 #include "messages/lag_snapshot.hpp"
+#include "messages/send_result.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/machine.hpp"
 
@@ -109,15 +110,13 @@ node_figures figures_desk::look(std::chrono::milliseconds patience,
     return ask_within(patience, role, question);
   };
   auto status = ask(roles_.broker, get_broker_status{.asks_log = false});
-  const auto with_groups = for_groups.count() > 0 ? roles_.broker : broker_handle{};
-  auto lanes = ask(caf::actor_cast<group_flow_handle>(with_groups), describe_lanes{});
-  auto groups = ask_within(for_groups, caf::actor_cast<lag_snapshot_handle>(with_groups),
-                           lag_request(patience, for_groups));
+  const auto with_groups = for_groups.count() > 0 ? roles_.broker : gateway_host_handle{};
+  auto lanes = ask(with_groups, describe_lanes{});
+  auto groups = ask_within(for_groups, with_groups, lag_request(patience, for_groups));
   auto in_force = ask(roles_.broker, get_settings{});
   auto cluster = ask(roles_.name_server, get_cluster_info{});
-  auto reach =
-    ask(caf::actor_cast<reachability_handle>(roles_.name_server), get_name_server_status{});
-  auto site = ask(caf::actor_cast<site_registry_handle>(roles_.name_server), get_site{});
+  auto reach = ask(roles_.name_server, get_name_server_status{});
+  auto site = ask(roles_.name_server, get_site{});
   auto controller = ask(roles_.controller, get_controller_status{});
   if (status) {
     count(found.broker.emplace());

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "actors/broker/shared/load.hpp"
-#include "messages/handles/broker.hpp"
 #include "messages/handles/controller.hpp"
+#include "messages/handles/gateway_host.hpp"
 #include "messages/handles/name_server.hpp"
 #include "messages/lag_snapshot.hpp"
 #include "runtime/metrics/node_figures.hpp"
@@ -20,7 +20,7 @@ namespace cafmq {
 class figures_desk {
 public:
   struct roles {
-    broker_handle broker; ///< null: there is none, and so with the others
+    gateway_host_handle broker; ///< null: there is none, and so with the others
     std::shared_ptr<const broker_counters> counters;
     name_server_handle name_server;
     controller_handle controller;

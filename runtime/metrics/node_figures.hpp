@@ -13,11 +13,8 @@
 #include "messages/admin/lane_report.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/admin/traffic.hpp"
-#include "messages/controlling.hpp"
 #include "messages/figures.hpp"
-#include "messages/group_flow.hpp"
 #include "messages/lag.hpp"
-#include "messages/name_server.hpp"
 #include "messages/reachability.hpp"
 #include "messages/sites.hpp"
 

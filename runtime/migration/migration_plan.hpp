@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "messages/codec/key_copies.hpp"
+#include "messages/compaction.hpp"
 #include "messages/topic.hpp"
 
 // The decisions of a rolling migration. A topic's progress is read from its permissions on the old

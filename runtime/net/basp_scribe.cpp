@@ -8,8 +8,6 @@
 #include <mutex>
 #include <vector>
 
-#include "messages/reason_transport.hpp"
-
 namespace cafmq {
 
 namespace {
@@ -62,9 +60,6 @@ std::chrono::milliseconds basp_scribe::tcp_patience(const caf::actor_system& sys
 
 bool basp_scribe::consume(caf::execution_unit* context, const void* bytes, std::size_t size) {
   ++reads_;
-  if (const std::span payload{rd_buf().data(), size};
-      has_reason_trailer(payload) && !detached() && basp_with(parent(), hdl()) != nullptr)
-    select_reason_reader(payload);
   return scribe::consume(context, bytes, size);
 }
 

@@ -50,7 +50,7 @@ void dial_in_turn(caf::scheduled_actor* self, const std::shared_ptr<dial_race>& 
 
 void broker_dialing::add_name_server(caf::scheduled_actor* self, const std::string& address,
                                      const name_server_link& link) {
-  if (!link.capabilities.has(capability::address_mapping)) return;
+  if (!link.is_native) return;
   name_servers_[address] = link.handle.address();
   refresh(self, link.handle.address(), [] {});
 }
@@ -74,7 +74,7 @@ void broker_dialing::connect(caf::scheduled_actor* self, const std::string& node
 
 void broker_dialing::refresh(caf::scheduled_actor* self, const caf::actor_addr& name_server,
                              const std::function<void()>& then) {
-  const auto server = caf::actor_cast<caf::strong_actor_ptr>(name_server);
+  const auto server = caf::actor_cast<name_server_handle>(name_server);
   if (!server) return;
   const auto take = [=, this](const client_addresses& now) {
     // A name server speaks only for the replicas that are registered with it.
@@ -85,8 +85,7 @@ void broker_dialing::refresh(caf::scheduled_actor* self, const caf::actor_addr& 
     mapped_.insert(now.replicas.begin(), now.replicas.end());
     then();
   };
-  make_request(self, caf::actor_cast<address_registry_handle>(server), address_lookup_limit,
-               get_client_addresses{!mapped_.empty()})
+  make_request(self, server, address_lookup_limit, get_client_addresses{!mapped_.empty()})
     .then(take, [](const caf::error&) {});
 }
 

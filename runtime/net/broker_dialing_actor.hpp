@@ -6,8 +6,9 @@
 #include <map>
 #include <string>
 
-#include "messages/client.hpp"
 #include "messages/client_addresses.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 

@@ -1,5 +1,7 @@
 #include "runtime/net/client_admission.hpp"
 
+#include "messages/wire/protocol_version.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -39,6 +41,7 @@ std::string client_admission::greet(const tls_terms& terms, std::string_view lin
   const auto certificate = tls ? tls->peer_certificate() : nullptr;
   auto refusal = certificate ? terms.policy().refusal_of_learner(peer, names_of(*certificate))
                              : terms.policy().refusal_without_certificate(peer);
+  if (refusal.empty()) refusal = version_refusal(site_version);
   if (!refusal.empty()) return refusal;
   site = site_greeting::read(line);
   if (!site) return "its greeting is malformed";

@@ -15,6 +15,7 @@ struct client_admission {
   peer_address peer;
   std::optional<tls_session> tls;    ///< the peer wants encryption
   bool is_site_link = false;         ///< it has begun with `site_link_mark`
+  int site_version = 0;              ///< the protocol version in that mark
   std::optional<site_greeting> site; ///< of a site link that is accepted
 
   /// False: this port has no TLS for such a peer.

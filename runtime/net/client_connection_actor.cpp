@@ -21,6 +21,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/lag.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
@@ -197,6 +198,10 @@ gateway::client_place place_of(const client_connection_state& state) {
   return place;
 }
 
+gateway::client_connection connection_of(connection_pointer self) {
+  return caf::actor_cast<gateway::client_connection>(caf::actor{self});
+}
+
 void open_session(connection_pointer self) {
   auto& state = self->state;
   const auto& terms = *state.terms;
@@ -208,7 +213,7 @@ void open_session(connection_pointer self) {
     &make == &terms.sites.make_proxy || terms.sites.forwarded_as == site_greeting::purpose::proxy;
   const auto place = place_of(state);
   const std::lock_guard lock{state.terms->making};
-  state.session = make(caf::actor_cast<gateway::client_connection>(caf::actor{self}), place);
+  state.session = make(connection_of(self), place);
   self->monitor(state.session);
 }
 
@@ -226,9 +231,9 @@ bool forward_to_other_site(connection_pointer self) {
       || state.lacks_tls(*state.terms->tls))
     return state.is_forwarded;
   if (state.site) return hang_up(self), true;
-  state.session = spawn_site_forwarder(
-    self->system(), caf::actor_cast<gateway::client_connection>(caf::actor{self}),
-    {sites.forwarded_as, state.peer, place_of(state).transport}, sites.dialer, sites.forwarding);
+  state.session = spawn_site_forwarder(self->system(), connection_of(self),
+                                       {sites.forwarded_as, state.peer, place_of(state).transport},
+                                       sites.dialer, sites.forwarding);
   self->monitor(state.session);
   return state.is_forwarded = true;
 }
@@ -250,8 +255,7 @@ void take_grpc_bytes(connection_pointer self, std::vector<char> said) {
     }
     const auto place = place_of(state);
     const std::lock_guard lock{terms.making};
-    state.session = terms.make_grpc(caf::actor_cast<gateway::client_connection>(caf::actor{self}),
-                                    place, place.transport, refusal);
+    state.session = terms.make_grpc(connection_of(self), place, place.transport, refusal);
     self->monitor(state.session);
   }
   pass_bytes(self, std::move(said));
@@ -329,7 +333,6 @@ void take_bytes(connection_pointer self, const std::vector<char>& received) {
   if (!understand(self, received, said)) return hang_up(self);
   if (state.is_site_link && !state.site) return take_greeting(self, said);
   if (!state.take_direct_frame(said)) return;
-  if (state.is_at_wrong_broker()) return hang_up(self);
   if (!said.empty() && forward_to_other_site(self)) {
     if (state.is_forwarded) pass_bytes(self, std::exchange(said, {}));
     return;
@@ -386,7 +389,9 @@ void take_start(connection_pointer self, std::vector<char>& start,
     state.peer = peer_behind(state.peer, header);
   }
   if (header.bytes == start.size()) return state.start.reset();
-  state.is_site_link = start[header.bytes] == site_link_mark;
+  const auto mark = link_mark::read(start[header.bytes]);
+  state.is_site_link = mark.kind == link_kind::site;
+  state.site_version = mark.version;
   const std::vector<char> rest{start.begin() + static_cast<std::ptrdiff_t>(header.bytes)
                                  + (state.is_site_link ? 1 : 0),
                                start.end()};

@@ -60,10 +60,6 @@ struct client_connection_state : client_admission {
     return true;
   }
 
-  /// A standby of release 1.3 forwards direct connections, too. Another broker must not obey in its
-  /// place, whereas a name server's responses say which site they describe.
-  bool is_at_wrong_broker() const { return is_direct && site && !terms->make_grpc; }
-
   /// Whether it is served here even in the standby site.
   bool stays_in_site() const { return is_direct || is_learner(); }
 };

@@ -56,7 +56,7 @@ constexpr std::chrono::seconds stop_grace{3};
 
 /// Gives sockets to the acceptor.
 socket_taker taker_for(const caf::actor& to) {
-  return [to = caf::actor_cast<caf::actor_addr>(to)](int socket) {
+  return [to = to.address()](int socket) {
     const new_client news{std::make_shared<caf::detail::socket_guard>(socket)};
     if (const auto acceptor = caf::actor_cast<caf::actor>(to)) caf::anon_send(acceptor, news);
   };

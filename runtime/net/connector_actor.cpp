@@ -16,16 +16,15 @@
 #include <vector>
 
 #include "actors/client/remoting/apache_server_actor.hpp"
-#include "actors/client/routing/connector_settings.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "runtime/net/advertised_requests.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/broker_dialing_actor.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_reuse.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/peer_links_actor.hpp"
+#include "runtime/net/publish.hpp"
 #include "runtime/net/refusal_log.hpp"
 #include "runtime/net/remote_connector_actor.hpp"
 #include "runtime/net/remoting_socket.hpp"
@@ -70,8 +69,10 @@ namespace {
 
 using proxy_owner = typed_handle<apache_proxy(apache_server_dialed)>;
 
-caf::error wrong_server(const std::string& address, const char* what) {
-  return make_error(errc::broker_not_exist, "the server at " + address + " is not a " + what);
+caf::error wrong_server(const std::string& address, const char* role,
+                        const std::string& hint = {}) {
+  return make_error(errc::broker_not_exist,
+                    "the server at " + address + " is not a CafMQ " + role + hint);
 }
 
 /// What all dialers of a connector share.
@@ -119,12 +120,11 @@ struct dialer_state {
 };
 using dialer_pointer = connector_handle::stateful_pointer<dialer_state>;
 
-/// Whether a server that understands `interface` has the role that these letters belong to. One of
-/// another release has most of them, one of another role none.
-bool is_of_role(const std::set<std::string>& interface, const std::set<std::string>& letters) {
-  const auto known =
-    std::ranges::count_if(letters, [&](const auto& one) { return interface.contains(one); });
-  return 2 * known > std::ssize(letters);
+template <class Link>
+Link apache_link(const caf::actor& proxy) {
+  Link link{caf::actor_cast<decltype(Link::handle)>(proxy)};
+  if constexpr (!std::is_same_v<Link, controller_link>) link.is_native = false;
+  return link;
 }
 
 /// Apache's servers close a connection of the native protocol. If the server is one of them, this
@@ -148,18 +148,16 @@ bool link_to_apache(dialer_pointer self, const std::string& address, const dial_
   if (!line) return finish(line.error()), true;
   make_request(self, caf::actor_cast<proxy_owner>(self->state.job.connector), caf::infinite,
                apache_server_dialed{address, wants_name_server, std::move(*line)})
-    .then(
-      [=](const apache_proxy& proxy) mutable {
-        finish(Link{caf::actor_cast<decltype(Link::handle)>(proxy.handle)});
-      },
-      [=](const caf::error& why) mutable { finish(why); });
+    .then([=](const apache_proxy& proxy) mutable { finish(apache_link<Link>(proxy.handle)); },
+          [=](const caf::error& why) mutable { finish(why); });
   return true;
 }
 
 /// Dials, answers, and ends.
-template <class Handle, class Link>
+template <class Link>
 caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
-                            const dial_terms_ptr& terms, const char* what) {
+                            const dial_terms_ptr& terms) {
+  using handle = decltype(Link::handle);
   auto promise = self->template make_response_promise<Link>();
   auto finish = [self, promise](auto outcome) mutable {
     promise.deliver(std::move(outcome));
@@ -180,9 +178,9 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
     .then(
       [=](const caf::node_id&, const caf::strong_actor_ptr& found,
           const std::set<std::string>& interface) mutable {
-        if (!found || !is_of_role(interface, self->system().template message_types<Handle>()))
-          return finish(wrong_server(address, what));
-        finish(Link{caf::actor_cast<Handle>(found), capabilities_in(interface)});
+        if (!found || !interface.contains(role_name<handle>))
+          return finish(wrong_server(address, role_name<handle>));
+        finish(Link{caf::actor_cast<handle>(found)});
       },
       [=](caf::error& why) mutable {
         if (why == caf::sec::request_timeout) {
@@ -191,7 +189,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
         }
         if (refusal->empty()) {
           if (!link_to_apache<Link>(self, address, *terms, finish))
-            finish(wrong_server(address, what));
+            finish(wrong_server(address, role_name<handle>, old_server_hint()));
           return;
         }
         auto problem = refused_by(*target, *refusal);
@@ -207,15 +205,11 @@ connector_handle::behavior_type dialer_actor(dialer_pointer self, const dial_job
   const auto terms = job.terms;
   return {
     [=](const connect_name_server& to) {
-      return dial_once<name_server_handle, name_server_link>(self, to.address, terms,
-                                                             "CafMQ name server");
+      return dial_once<name_server_link>(self, to.address, terms);
     },
-    [=](const connect_broker& to) {
-      return dial_once<broker_handle, broker_link>(self, to.address, terms, "CafMQ broker");
-    },
+    [=](const connect_broker& to) { return dial_once<broker_link>(self, to.address, terms); },
     [=](const connect_controller& to) {
-      return dial_once<controller_handle, controller_link>(self, to.address, terms,
-                                                           "CafMQ controller");
+      return dial_once<controller_link>(self, to.address, terms);
     },
   };
 }
@@ -279,7 +273,7 @@ caf::result<Link> connect_to(node_connector_pointer self, const dial_terms_ptr& 
       && !std::is_same_v<
          Link,
          controller_link> && known->second.is_name_server == std::is_same_v<Link, name_server_link>)
-    return Link{caf::actor_cast<decltype(Link::handle)>(known->second.handle)};
+    return apache_link<Link>(known->second.handle);
   const bool was_apache = known != servers.end();
   if (was_apache && !known->second.handle) servers.erase(known);
   auto promise = self->make_response_promise<Link>();
@@ -360,43 +354,22 @@ node_connector_inbox::behavior_type connector_actor(node_connector_pointer self,
   };
 }
 
-class native_connector : public node_connector_inbox::stateful_base<connector_state>,
-                         public connector_settings {
-public:
-  native_connector(caf::actor_config& config, dial_terms_ptr terms, const client_config& settings)
-      : stateful_actor(config), connector_settings{settings}, terms_(std::move(terms)) {}
-
-protected:
-  behavior_type make_behavior() override { return connector_actor(this, terms_); }
-
-private:
-  dial_terms_ptr terms_;
-};
-
 connector_handle start_connector(caf::actor_system& system, std::chrono::milliseconds limit,
-                                 std::shared_ptr<const tls_dialing> tls, bool is_for_node,
-                                 const client_config& settings = {}) {
+                                 std::shared_ptr<const tls_dialing> tls, bool is_for_node) {
   const auto terms = std::make_shared<dial_terms>();
   terms->limit = limit;
   terms->tls = std::move(tls);
   terms->is_for_node = is_for_node;
-  return caf::actor_cast<connector_handle>(system.spawn<native_connector>(terms, settings));
+  return system.spawn(connector_actor, terms);
 }
 
 } // namespace
 
-connector_handle spawn_connector(caf::actor_system& system, std::chrono::milliseconds limit) {
-  return start_connector(system, limit, nullptr, false);
-}
-
 caf::expected<connector_handle> spawn_native_connector(caf::actor_system& system,
                                                        const client_config& config) {
-  if (!config.access_key.empty())
-    return make_error(errc::invalid_parameter,
-                      "the native protocol has no users; use cafmq::actor_client");
   auto tls = tls_dialing_of(config);
   if (!tls) return tls.error();
-  return start_connector(system, config.connect_timeout, std::move(*tls), false, config);
+  return start_connector(system, config.connect_timeout, std::move(*tls), false);
 }
 
 connector_handle spawn_node_connector(caf::actor_system& system, std::chrono::milliseconds limit,

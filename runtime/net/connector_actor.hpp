@@ -6,16 +6,13 @@
 #include <memory>
 
 #include "config/client_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq {
 
 /// The actor that dials. Each connect has a thread of its own while it lasts, so that an address
-/// that swallows packets holds up nothing else; `limit` bounds the TCP connect, and the handshake
-/// again.
-connector_handle spawn_connector(caf::actor_system& system, std::chrono::milliseconds limit);
-
-/// The same with the `connect_timeout` and the TLS settings of `config`: an operator's certificate
+/// that swallows packets holds up nothing else. The `connect_timeout` of `config` bounds the TCP
+/// connect, and the handshake again. An operator's certificate
 /// reaches a cluster that requires TLS. Error: io_error, when a TLS file cannot be used.
 caf::expected<connector_handle> spawn_native_connector(caf::actor_system& system,
                                                        const client_config& config);

@@ -81,13 +81,13 @@ namespace {
 /// silent for so long.
 constexpr int silent_seconds = 3;
 
-/// The mark of the native link with which the connection begins, taken off; 0: there is none.
-char take_mark(int socket) {
+/// Takes off the mark with which a native link begins. Its kind is `none` for other connections.
+link_mark take_mark(int socket) {
   char first = 0;
-  if (::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1
-      || (first != native_link_mark && first != secure_link_mark))
-    return 0;
-  return ::recv(socket, &first, 1, MSG_DONTWAIT) == 1 ? first : '\0';
+  if (::recv(socket, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1) return {};
+  const auto mark = link_mark::read(first);
+  if (mark.kind != link_kind::clear && mark.kind != link_kind::secure) return {};
+  return ::recv(socket, &first, 1, MSG_DONTWAIT) == 1 ? mark : link_mark{};
 }
 
 void refuse_link(int socket, const std::string& reason) {
@@ -108,10 +108,10 @@ link_doorman::link_doorman(caf::io::network::default_multiplexer& backend, int l
 bool link_doorman::new_connection() {
   if (detached()) return false; // the port was closed while this event was on its way
   const auto socket = acceptor_.accepted_socket();
-  const char mark = guests_.has_link ? take_mark(socket) : '\0';
-  if (mark == native_link_mark) return admit_clear_text(socket);
-  if (mark == secure_link_mark)
-    verify(socket);
+  const auto mark = guests_.has_link ? take_mark(socket) : link_mark{};
+  if (mark.kind == link_kind::clear) return admit_clear_text(socket, mark.version);
+  if (mark.kind == link_kind::secure)
+    verify(socket, mark.version);
   else if (guests_.others)
     guests_.others(socket);
   else
@@ -119,21 +119,22 @@ bool link_doorman::new_connection() {
   return true;
 }
 
-bool link_doorman::admit_clear_text(int socket) {
+bool link_doorman::admit_clear_text(int socket, int version) {
   const auto peer = peer_of(socket);
-  const auto refusal = guests_.link.policy.refusal_without_certificate(peer);
+  auto refusal = guests_.link.policy.refusal_without_certificate(peer);
+  if (refusal.empty()) refusal = version_refusal(version);
   if (refusal.empty()) return join(make_native_scribe(acceptor_.backend(), socket));
   refusals_.native_refused(peer, refusal);
   refuse_link(socket, refusal);
   return true;
 }
 
-void link_doorman::verify(int socket) {
+void link_doorman::verify(int socket, int version) {
   // Not logged: a peer in the mode BOTH tries TLS first.
   if (!guests_.link.verifier) return refuse_link(socket, "node.clusterTlsMode is OFF");
   auto& backend = acceptor_.backend();
   guests_.link.verifier->verify(
-    socket, [&backend, port = std::weak_ptr{self_}](std::shared_ptr<tls_socket> verified) {
+    socket, version, [&backend, port = std::weak_ptr{self_}](std::shared_ptr<tls_socket> verified) {
       backend.post([&backend, port, connection = std::move(verified)] {
         if (const auto self = port.lock(); self && !(*self)->detached())
           (*self)->join(make_native_scribe(backend, *connection));

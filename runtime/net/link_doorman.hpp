@@ -52,8 +52,8 @@ public:
   void remove_from_loop() override;
 
 private:
-  bool admit_clear_text(int socket);
-  void verify(int socket);
+  bool admit_clear_text(int socket, int version);
+  void verify(int socket, int version);
   bool join(caf::io::scribe_ptr connection);
   void forget_departed_nodes();
 

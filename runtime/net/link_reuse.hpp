@@ -1,6 +1,7 @@
 #pragma once
 
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 

@@ -34,12 +34,13 @@ link_verifier::~link_verifier() {
   if (wake_ >= 0) ::close(wake_);
 }
 
-void link_verifier::verify(int socket, taker take) {
+void link_verifier::verify(int socket, int peer_version, taker take) {
   const int on = 1;
   ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   candidate one{
     std::make_shared<tls_socket>(socket, terms_->cluster()->current(), tls_session::side::server),
-    peer_of(socket), std::move(take), std::chrono::steady_clock::now() + limits_.handshake_time};
+    peer_of(socket), peer_version, std::move(take),
+    std::chrono::steady_clock::now() + limits_.handshake_time};
   const std::lock_guard lock{mutex_};
   if (is_stopped_) return;
   arrivals_.push_back(std::move(one));
@@ -111,7 +112,8 @@ bool link_verifier::advance(candidate& one) {
     // OpenSSL has verified the certificate; the handshake fails without one.
     const auto certificate = session.peer_certificate();
     const auto names = certificate ? names_of(*certificate) : std::vector<std::string>{};
-    const auto refusal = terms_->policy().refusal_with_certificate(one.peer, names);
+    auto refusal = terms_->policy().refusal_with_certificate(one.peer, names);
+    if (refusal.empty()) refusal = version_refusal(one.version);
     one.state = refusal.empty() ? candidate::verdict::accepted : candidate::verdict::refused;
     if (!refusal.empty())
       refusals_.native_refused(one.peer, refusal);

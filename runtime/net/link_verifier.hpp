@@ -31,8 +31,9 @@ public:
                                                              limits bounds);
   ~link_verifier();
 
-  /// Owns `socket`, whose mark has been read. Calls `take` if the peer is a node or an operator.
-  void verify(int socket, taker take);
+  /// Owns `socket`, whose mark has been read. Calls `take` if the peer is a node or an operator
+  /// with our protocol version.
+  void verify(int socket, int peer_version, taker take);
   /// Closes pending connections. No taker is called afterwards.
   void stop();
 
@@ -40,6 +41,7 @@ private:
   struct candidate {
     std::shared_ptr<tls_socket> connection;
     peer_address peer;
+    int version = 0;
     taker take;
     std::chrono::steady_clock::time_point deadline;
     enum class verdict : std::uint8_t { open, accepted, refused } state = verdict::open;

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/send_result.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/retransmission_limit.hpp"
 #include "runtime/system/basp_link.hpp"

@@ -17,9 +17,8 @@ caf::error with_port_settings(const caf::error& why, const std::string& section)
 }
 
 caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_actor_ptr who,
-                                       std::set<std::string> interface,
-                                       const std::string& bind_address, std::uint16_t port,
-                                       port_guests guests) {
+                                       const char* role, const std::string& bind_address,
+                                       std::uint16_t port, port_guests guests) {
   namespace network = caf::io::network;
   auto listener = network::new_tcp_acceptor_impl(port, bind_address.c_str(), true);
   if (!listener)
@@ -34,7 +33,7 @@ caf::expected<std::uint16_t> open_port(caf::actor_system& system, caf::strong_ac
   // What CAF's `publish` tells its broker of the native link.
   auto basp = middleman.named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   caf::anon_send(basp, caf::publish_atom_v, std::move(doorman), opened, std::move(who),
-                 std::move(interface));
+                 std::set<std::string>{role});
   return opened;
 }
 

@@ -18,6 +18,7 @@
 #include "actors/client/remoting/remoting_connector_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/lag.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/link_scribe.hpp"

@@ -7,7 +7,7 @@
 
 #include "actors/client/remoting/remote_line.hpp"
 #include "config/client_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq {

@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "messages/admin/cluster_info.hpp"
 #include "runtime/net/dial.hpp"
 #include "runtime/net/tls_dial.hpp"
 

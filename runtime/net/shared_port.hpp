@@ -6,24 +6,46 @@
 #include <string>
 #include <string_view>
 
+#include "messages/wire/protocol_version.hpp"
 #include "runtime/net/peer_policy.hpp"
 
 namespace cafmq {
 
 // One port serves native clients and other nodes, and RocketMQ's own clients. The first byte tells
-// them apart: frames of RocketMQ begin with 0 or 1, and TLS with 0x16.
+// them apart: frames of RocketMQ begin with 0 or 1, and TLS with 0x16. A link begins with a mark,
+// which has the bits 1VVVVVKK for the dialer's protocol version and the kind of link.
 //
-//   dialer  'C', CAF's protocol        node  CAF's protocol, or a refusal
-//   dialer  'S', a TLS handshake       node  within TLS: `link_accepted` and CAF's protocol, or a
+//   clear:  CAF's protocol             node  CAF's protocol, or a refusal
+//   secure: a TLS handshake            node  within TLS: `link_accepted` and CAF's protocol, or a
 //                                            refusal. Without TLS it refuses in clear text.
-//   dialer  'L', TLS if the cluster    node  `link_accepted` and a client's protocol, or a refusal
+//   site:   TLS if the cluster         node  `link_accepted` and a client's protocol, or a refusal
 //           has it, a `site_greeting`
 //
 // A refusal is `link_refusal_prefix`, a reason and '\n'. CAF's protocol begins with 0.
 
-inline constexpr char native_link_mark = 'C';
-inline constexpr char secure_link_mark = 'S';
-inline constexpr char site_link_mark = 'L';
+enum class link_kind : std::uint8_t { none, clear, secure, site };
+
+struct link_mark {
+  link_kind kind = link_kind::none;
+  int version = protocol_version;
+
+  constexpr char byte() const {
+    return static_cast<char>(0x80 | version << 2 | static_cast<int>(kind));
+  }
+
+  /// Releases 1.x send a letter. It is recognized so that they learn why they are refused.
+  static constexpr link_mark read(char first) {
+    const auto bits = static_cast<unsigned char>(first);
+    if (bits >= 0x80) return {static_cast<link_kind>(bits & 3U), (bits >> 2U) & 31};
+    const auto index = std::string_view{"CSL"}.find(first);
+    return {index == std::string_view::npos ? link_kind::none : static_cast<link_kind>(index + 1),
+            1};
+  }
+};
+
+inline constexpr char native_link_mark = link_mark{link_kind::clear}.byte();
+inline constexpr char secure_link_mark = link_mark{link_kind::secure}.byte();
+inline constexpr char site_link_mark = link_mark{link_kind::site}.byte();
 inline constexpr std::string_view link_accepted = "accepted\n";
 inline constexpr std::string_view link_refusal_prefix = "refused: ";
 

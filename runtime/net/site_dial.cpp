@@ -28,7 +28,7 @@ caf::expected<scribe_maker> open_clear_text(const host_port& target, const std::
   const auto size = ::recv(*socket, bytes.data(), bytes.size(), MSG_DONTWAIT);
   if (size <= 0)
     return make_error(errc::broker_not_exist,
-                      "the server closed the connection; it needs CafMQ 1.3 or later");
+                      "the server closed the connection" + old_server_hint());
   if (const std::string_view said{bytes.data(), static_cast<std::size_t>(size)};
       said != link_accepted)
     return refused_by(target, said);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/support/safe_actor.hpp"
+#include "messages/lag.hpp"
 #include "runtime/net/dial_backoff.hpp"
 #include "runtime/net/link_scribe.hpp"
 #include "runtime/net/site_dial.hpp"

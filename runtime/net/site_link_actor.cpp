@@ -90,7 +90,7 @@ void end_link(link_pointer self) {
 link_inbox::behavior_type link_actor(link_pointer self, const remote::line_maker& make,
                                      const caf::actor_addr& connector) {
   make_safe(self);
-  self->state.line = make(caf::actor_cast<remote::line_end>(self));
+  self->state.line = make(self);
   self->state.heard = self->clock().now();
   self->monitor(self->state.line);
   self->monitor(caf::actor_cast<caf::strong_actor_ptr>(connector));
@@ -199,8 +199,7 @@ caf::result<Link> connect_peer(connector_pointer self, const std::string& addres
   auto promise = self->make_response_promise<Link>();
   find_link(self, address, [promise](const caf::expected<shared_link>& link) mutable {
     if (link)
-      promise.deliver(
-        Link{caf::actor_cast<decltype(Link::handle)>(link->handle), capability_set::all()});
+      promise.deliver(Link{caf::actor_cast<decltype(Link::handle)>(link->handle)});
     else
       promise.deliver(caf::error{link.error()});
   });
@@ -263,8 +262,8 @@ bool pass_on(session_pointer self, const Handle& server, const remoting::command
 
 gateway::client_session::behavior_type session_actor(session_pointer self,
                                                      const gateway::client_connection& client,
-                                                     const site_registry_handle& name_server,
-                                                     const learner_source_handle& broker) {
+                                                     const name_server_handle& name_server,
+                                                     const broker_handle& broker) {
   make_safe(self);
   self->state.client = client;
   self->monitor(client);
@@ -297,8 +296,8 @@ connector_handle spawn_site_connector(caf::actor_system& system,
 
 gateway::client_session spawn_site_session(caf::actor_system& system,
                                            const gateway::client_connection& client,
-                                           const site_registry_handle& name_server,
-                                           const learner_source_handle& broker) {
+                                           const name_server_handle& name_server,
+                                           const broker_handle& broker) {
   return system.spawn(site_link::session_actor, client, name_server, broker);
 }
 

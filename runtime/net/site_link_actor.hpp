@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "actors/gateway/remoting/client_link.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 // Both ends of the connection over which a site follows the other. It carries `get_site` and
 // `learner_request` in remoting frames. The native link would give full control of the node.
@@ -21,7 +21,7 @@ connector_handle spawn_site_connector(caf::actor_system& system,
 /// Serves such a connection for a name server or a broker. It ends with `client`.
 gateway::client_session spawn_site_session(caf::actor_system& system,
                                            const gateway::client_connection& client,
-                                           const site_registry_handle& name_server,
-                                           const learner_source_handle& broker);
+                                           const name_server_handle& name_server,
+                                           const broker_handle& broker);
 
 } // namespace cafmq

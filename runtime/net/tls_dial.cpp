@@ -46,12 +46,12 @@ caf::error failure_of_wait(wait_end end, tls_socket& connection, const host_port
                            milliseconds limit) {
   if (end == wait_end::timed_out) return mute_server(address, limit);
   if (!connection.has_spoken_tls())
-    return make_error(
-      errc::not_supported,
-      server_at(address)
-        + " closed the connection without a TLS handshake; check that it runs, and "
-          "has TLS turned on (node.clusterTlsMode, node.tlsServerMode). A proxy "
-          "port serves only RocketMQ's protocols, so use the name server's own port");
+    return make_error(errc::not_supported,
+                      server_at(address)
+                        + " closed the connection without a TLS handshake; check that it runs, and "
+                          "has TLS turned on (node.clusterTlsMode, node.tlsServerMode). A proxy "
+                          "port serves only RocketMQ's protocols, so use the name server's own port"
+                        + old_server_hint());
   if (const auto& problem = connection.session().problem(); !problem.empty())
     return denied(address, problem);
   return make_error(errc::broker_not_exist,

@@ -37,6 +37,7 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/log.hpp"
 #include "config/tier_options.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/node/group_cuts.hpp"
 #include "runtime/node/store_opening.hpp"
 
@@ -47,13 +48,13 @@ namespace {
 /// Without room in `responses`, a pull that would find messages waits at the cold reader.
 auto resident_reads(const std::shared_ptr<const store_view>& view,
                     const read_budget& responses = {}) {
-  return [=](const pull_messages& pull) -> std::optional<pulled_messages> {
+  return [=](const local_pull& pull) -> std::optional<pulled_messages> {
     if (responses.is_exhausted() && pull.from.value >= 0
         && pull.from < view->shown_max({pull.topic, pull.queue}))
       return std::nullopt;
     try {
       auto found = view->read_resident(pull);
-      if (found) found->charge = responses.charge(found->records.size());
+      if (found) found->records.charge = responses.charge(found->records.size());
       return found;
     } catch (const std::bad_alloc&) {
       return std::nullopt; // the cold reader tries again, or refuses it
@@ -77,7 +78,7 @@ auto queue_maker(const broker_config& config, const std::shared_ptr<const store_
            caf::actor_system& in, const local_queue& queue, wall_time_ms topic_created) {
     if (config.store.enable_lmq && queue == all_light_queues())
       return spawn_light_queues(in, {view, log, cold, config.pull_requests_waiting_max, home});
-    return spawn_message_queue(in, config,
+    return spawn_message_queue(in, static_cast<std::size_t>(config.pull_requests_waiting_max),
                                {queue, resident_reads(view, responses), log, cold, counters, home,
                                 topic_created, readers,
                                 [view, queue] { return view->shown_max(queue); }});
@@ -90,7 +91,7 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
                  const std::shared_ptr<shared_cuts>& cuts,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters](
-           caf::actor_system& in, group_progress stored, const group_host_handle& host_of) {
+           caf::actor_system& in, group_progress stored, const local_broker_handle& host_of) {
     const auto given = [counters, group = stored.group](const local_queue& queue) {
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->given(group, queue.id) : queue_offset{};
@@ -100,14 +101,13 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
       return meter ? meter->first_read(group, queue.id) : std::nullopt;
     };
     const auto note_skipped = [host_of, group = stored.group](std::vector<skipped_range> ranges) {
-      caf::anon_send(caf::actor_cast<typed_handle<void(group_skipped)>>(host_of),
-                     group_skipped{group, std::move(ranges)});
+      caf::anon_send(host_of, group_skipped{group, std::move(ranges)});
     };
     auto group_actor = spawn_consumer_group(
       in, config,
       {stored.group, std::move(stored.offsets), metadata, host_of,
        [view](const local_queue& queue) { return view->offsets(queue); }, clock, past,
-       std::move(stored.owners), std::move(stored.popped), given,
+       std::move(stored.owners), std::move(stored.resets), std::move(stored.popped), given,
        [view](const local_queue& queue) { return view->retention(queue); },
        [counters](const topic_name& topic) { return counters->read_queues.of(topic); },
        cuts_of(stored.group, *cuts, view, metadata, clock), reads,
@@ -126,7 +126,7 @@ auto lag_monitor_maker(const std::shared_ptr<const store_view>& view, const brok
     [view](const local_queue& queue) { return view->offsets(queue); },
     [counters = of.counters](const topic_name& topic) { return counters->read_queues.of(topic); }};
   return [=, cold = of.cold_reader, clock = of.clock](caf::actor_system& in,
-                                                      const lag_host_handle& broker) {
+                                                      const local_broker_handle& broker) {
     auto made = spawn_lag_monitor(in, {broker, cold, sources, clock});
     owned->push_back(made.address());
     return made;
@@ -145,7 +145,7 @@ auto delay_maker(const broker_config& config, const std::shared_ptr<const store_
   return [=, metadata = of.metadata_store, clock = of.clock,
           levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
           bytes_max = due_bytes_max(config.store)](
-           caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
+           caf::actor_system& in, const local_broker_handle& broker, delivery_mode mode) {
     auto made =
       spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
                        [view](std::int32_t level) {
@@ -162,7 +162,7 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
                  const broker_parts& of,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, clock = of.clock, counters = of.counters, bytes_max = due_bytes_max(config.store)](
-           caf::actor_system& in, const delay_host_handle& broker, delivery_mode mode) {
+           caf::actor_system& in, const local_broker_handle& broker, delivery_mode mode) {
     const local_queue waiting{{std::string{timer_topic}}, {0}};
     const local_queue marks{{std::string{timer_marks_topic}}, {0}};
     auto made = spawn_timer(
@@ -185,7 +185,7 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
                         const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
   return [=, metadata = of.metadata_store, clock = of.clock, cold = of.cold_reader,
           counters = of.counters,
-          live = of.live](caf::actor_system& in, const transaction_host_handle& broker) {
+          live = of.live](caf::actor_system& in, const local_broker_handle& broker) {
     const auto end = [view](std::string_view topic) {
       return view->max({{std::string{topic}}, {0}});
     };
@@ -203,10 +203,10 @@ auto transactions_maker(const broker_config& config, const std::shared_ptr<const
   };
 }
 
-std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)>
+std::function<duty_keeper_handle(caf::actor_system&, const local_broker_handle&)>
 duty_keeper_maker(const broker_config& config, site_coordinator_parts parts) {
   const auto spawn = config.controller_addr.empty() ? spawn_duty_keeper : spawn_controlled_keeper;
-  return [=](caf::actor_system& system, const duty_host_handle& front_door) {
+  return [=](caf::actor_system& system, const local_broker_handle& front_door) {
     auto complete = parts;
     complete.duty.host = front_door;
     return config.async_learner || config.has_other_site()
@@ -361,8 +361,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   loaded.clock = ports.clock;
   loaded.commit_log = commit_log_;
   metadata_store_ = spawn_metadata_store(system, ports.where, loaded);
-  caf::anon_send(caf::actor_cast<caf::actor>(commit_log_),
-                 use_position_source{caf::actor_cast<position_source_handle>(metadata_store_)});
+  caf::anon_send(commit_log_, use_position_source{metadata_store_});
   if (!ports.readers.empty())
     readers_ = std::make_shared<const pull_readers>(
       system, ports.readers,
@@ -421,7 +420,8 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.make_group_reader = spawn_group_reader;
   parts.make_lag_monitor = lag_monitor_maker(view, parts, owned_);
   add_stored_queues(view, parts);
-  parts.make_producer_group = [settings = config](caf::actor_system& in, const group_name& group) {
+  parts.make_producer_group = [settings = producer_group_settings_of(config)](
+                                caf::actor_system& in, const group_name& group) {
     return spawn_producer_group(in, settings, group);
   };
   parts.make_delays = {delay_maker(config, view, parts, owned_),

@@ -16,6 +16,8 @@
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/metadata_store/settings_actor.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/store/store_directory.hpp"
@@ -24,8 +26,9 @@
 #include "config/broker_config.hpp"
 #include "messages/admin/group_list.hpp"
 #include "messages/admin/settings.hpp"
-#include "messages/client.hpp"
-#include "messages/handles/replication.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
+#include "messages/handles/users.hpp"
 
 namespace cafmq {
 
@@ -82,7 +85,7 @@ public:
                                              broker_ports ports);
 
   /// The front door.
-  const broker_handle& broker() const { return broker_; }
+  const local_broker_handle& broker() const { return broker_; }
   const metadata_store_handle& metadata_store() const { return metadata_store_; }
   std::shared_ptr<const live_config> config() const { return live_; }
   /// Any thread may call the result. It gives an empty extent once the store is closed.
@@ -114,7 +117,7 @@ private:
   std::shared_ptr<const pull_readers> readers_; ///< null: there are none
   log_source_handle log_source_;
   metadata_store_handle metadata_store_;
-  broker_handle broker_;
+  local_broker_handle broker_;
   caf::actor healer_;
   caf::actor cluster_sync_;
   settings_actor_handle settings_actor_;

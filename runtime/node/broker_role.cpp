@@ -121,10 +121,10 @@ caf::expected<gateway::access_keeper> start_access_keeper(caf::actor_system& sys
              system_wall_clock()});
   if (!keeper) return keeper;
   caf::scoped_actor self{system};
-  const access_request catch_up{static_cast<std::int32_t>(gateway::internal_code::catch_up)};
   self
-    ->request(keeper->handle, caf::infinite, catch_up) // each of its steps has a timeout
-    .receive([](const access_answer&) {}, [](const caf::error&) {});
+    ->request(keeper->handle, caf::infinite,
+              gateway::catch_up_users{}) // each of its steps has a timeout
+    .receive([](const users_exchanged&) {}, [](const caf::error&) {});
   return keeper;
 }
 
@@ -135,7 +135,7 @@ caf::execution_unit* session_home_for(const gateway::client_connection& client) 
 }
 
 /// Makes the sessions of RocketMQ's clients.
-gateway::session_maker sessions_of(caf::actor_system& system, const broker_handle& broker,
+gateway::session_maker sessions_of(caf::actor_system& system, const local_broker_handle& broker,
                                    const broker_config& config, std::uint16_t port,
                                    const std::optional<gateway::access_keeper>& access,
                                    const gateway::controller_access& controllers,
@@ -351,9 +351,9 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                       terms.tls->client_memory(),
                                       clients,
                                       {loops.begin(), loops.end()}});
-  const auto follower_sessions = [&system, source = caf::actor_cast<learner_source_handle>(broker)](
-                                   const gateway::client_connection& client,
-                                   const gateway::client_place&) {
+  const auto follower_sessions = [&system,
+                                  source = broker](const gateway::client_connection& client,
+                                                   const gateway::client_place&) {
     return spawn_site_session(system, client, {}, source);
   };
   inside.clients = make_client_port(system, terms.tls, sessions, {},
@@ -362,9 +362,8 @@ caf::error broker_role::open_port(const broker_config& config, const connector_h
                                      {inside.counters, &inside.counters->forwarding},
                                      site_greeting::purpose::client,
                                      terms.other_site});
-  const auto opened =
-    publish(system, broker, config.bind_address, inside.port, {inside.clients.take, terms.link},
-            capabilities_of(request_receiver::broker));
+  const auto opened = publish(system, broker_handle{broker}, config.bind_address, inside.port,
+                              {inside.clients.take, terms.link});
   if (!opened) return with_port_settings(opened.error(), "broker");
   constexpr int distance = 2;
   if (config.vip_listen_port != 0 && config.vip_listen_port + distance == inside.port)
@@ -380,7 +379,7 @@ bool broker_role::stop(std::chrono::steady_clock::time_point deadline) {
     caf::scoped_actor self{inside.system};
     self->request(broker, last_commits_limit, last_commits_request)
       .receive([](const group_list&) {}, [](const caf::error&) {});
-    self->request(caf::actor_cast<caf::actor>(broker), last_commits_limit, prepare_stop{})
+    self->request(broker, last_commits_limit, prepare_stop{})
       .receive([](const delayed_count&) {}, [](const caf::error&) {});
     static_cast<void>(inside.system.middleman().unpublish(broker, inside.port));
   }
@@ -409,7 +408,7 @@ caf::strong_actor_ptr broker_role::handle() const {
 }
 std::string broker_role::address() const { return parts_->address; }
 std::uint16_t broker_role::port() const { return parts_->port; }
-const broker_handle& broker_role::front_door() const { return parts_->broker.broker(); }
+const local_broker_handle& broker_role::front_door() const { return parts_->broker.broker(); }
 std::shared_ptr<const broker_counters> broker_role::counters() const { return parts_->counters; }
 
 } // namespace cafmq

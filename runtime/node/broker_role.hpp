@@ -7,8 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "config/settings.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq {
 
@@ -35,7 +36,7 @@ public:
   caf::strong_actor_ptr handle() const;
   std::string address() const; ///< host:port that clients are told
   std::uint16_t port() const;
-  const broker_handle& front_door() const;
+  const local_broker_handle& front_door() const;
   /// What it has done until now; to be read without asking anybody.
   std::shared_ptr<const broker_counters> counters() const;
 

@@ -23,7 +23,7 @@ namespace {
 caf::error await_start(caf::actor_system& system, const controller_handle& controller) {
   caf::scoped_actor self{system};
   self->monitor(controller);
-  self->send(caf::actor_cast<caf::actor>(controller), get_controller_status{});
+  self->send(controller, get_controller_status{});
   caf::error problem;
   self->receive([](const controller_status&) {},
                 [&](const caf::down_msg& down) { problem = down.reason; });
@@ -53,9 +53,8 @@ controller_role::start(caf::actor_system& system, const controller_config& confi
       return gateway::spawn_controller_session(
         system, {client, controller, connector, home_at_sockets(system), place, address});
     });
-  const auto opened =
-    publish(system, role->controller_, config.bind_address, config.listen_port,
-            {role->tools_.take, terms.link}, capabilities_of(request_receiver::controller));
+  const auto opened = publish(system, role->controller_, config.bind_address, config.listen_port,
+                              {role->tools_.take, terms.link});
   if (opened) {
     role->port_ = *opened;
     return role;

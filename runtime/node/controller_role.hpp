@@ -9,7 +9,7 @@
 
 #include "actors/broker/store/store_directory.hpp"
 #include "config/controller_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 #include "runtime/net/client_port.hpp"
 
 namespace cafmq {

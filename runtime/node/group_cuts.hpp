@@ -5,10 +5,10 @@
 #include <caf/send.hpp>
 #include <memory>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 
 namespace cafmq {
 
@@ -25,8 +25,7 @@ inline group_cuts cuts_of(const group_name& group, shared_cuts& cuts,
     });
   };
   const auto save = [metadata](const checked_reader& reader) {
-    caf::anon_send(caf::actor_cast<typed_handle<void(save_checked_reader)>>(metadata),
-                   save_checked_reader{reader});
+    caf::anon_send(metadata, save_checked_reader{reader});
   };
   const std::lock_guard lock{cuts.mutex};
   return {cuts.table.snapshot(&group),

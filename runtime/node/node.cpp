@@ -75,7 +75,7 @@ std::vector<std::string> client_settings_of(const node_config& config) {
 }
 
 grpc_session_maker grpc_sessions_of(caf::actor_system& system,
-                                    const name_server_handle& name_server) {
+                                    const local_name_server_handle& name_server) {
   // Sessions change their cache of users without a lock, so each event loop has its own.
   using rules_by_loop = std::map<caf::execution_unit*, std::shared_ptr<gateway::leased_rules>>;
   return [&system, name_server, known = rules_by_loop{},
@@ -194,9 +194,7 @@ public:
     visit here;
     std::string problem;
     caf::scoped_actor self{*system_};
-    self
-      ->request(caf::actor_cast<settings_actor_handle>(broker_->front_door()), stop_limit,
-                reload_settings{wanted})
+    self->request(broker_->front_door(), stop_limit, reload_settings{wanted})
       .receive([](const settings_changed&) {},
                [&](const caf::error& why) { problem = sentence(why); });
     return problem;
@@ -213,8 +211,8 @@ private:
       *system_, *config_.name_server, value_or_fail(open_kv_file(kv_path_of(config_))), connector_,
       {forwarding_, site_connector_, value_or_fail(open_kv_file(site_path_of(config_)))});
     const auto follower_sessions =
-      [&system = *system_, name_server = caf::actor_cast<site_registry_handle>(name_server_)](
-        const gateway::client_connection& client, const gateway::client_place&) {
+      [&system = *system_, name_server = name_server_](const gateway::client_connection& client,
+                                                       const gateway::client_place&) {
         return spawn_site_session(system, client, name_server, {});
       };
     route_clients_ = make_client_port(
@@ -227,9 +225,9 @@ private:
       grpc_sessions_of(*system_, name_server_),
       {follower_sessions, proxy_sessions(), forwarding_, site_greeting::purpose::client,
        port_.other_site});
-    const auto opened = publish(*system_, name_server_, config_.name_server->bind_address,
-                                config_.name_server->listen_port, {route_clients_.take, port_.link},
-                                capabilities_of(request_receiver::name_server));
+    const auto opened =
+      publish(*system_, name_server_handle{name_server_}, config_.name_server->bind_address,
+              config_.name_server->listen_port, {route_clients_.take, port_.link});
     if (!opened) throw node_failed(sentence(with_port_settings(opened.error(), "namesrv")));
     name_server_port_ = *opened;
     report_->watch(caf::actor_cast<caf::strong_actor_ptr>(name_server_), "name server");
@@ -349,7 +347,7 @@ private:
   std::shared_ptr<failure_report> report_;
   port_terms port_;
   connector_handle connector_, site_connector_;
-  name_server_handle name_server_;
+  local_name_server_handle name_server_;
   std::uint16_t name_server_port_ = 0;
   std::shared_ptr<site_forwarding> forwarding_ = std::make_shared<site_forwarding>();
   client_port route_clients_;

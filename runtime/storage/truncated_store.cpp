@@ -17,6 +17,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
 #include "messages/metadata_log.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 

@@ -7,11 +7,11 @@
 #include <string>
 
 #include "actors/broker/store/store_directory.hpp"
-#include "messages/admin/topic_recall.hpp"
+#include "messages/admin/recall.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/groups.hpp"
-#include "messages/operations.hpp"
+#include "messages/group_settings.hpp"
 #include "messages/producing.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq {
 
@@ -30,7 +30,7 @@ read_truncated(store_directory& directory, const std::function<void(truncated_me
 /// What else the folder holds. Of each topic and group, it has the last state.
 struct truncated_changes {
   struct recall {
-    recall_in_topic request;
+    recall_message request;
     bool has_timer = false; ///< the recalled message is in the folder, too
   };
   /// Of a half or parked message that is not in the folder.

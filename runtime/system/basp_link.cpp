@@ -12,6 +12,8 @@
 #include <unordered_map>
 #include <utility>
 
+#include "messages/message.hpp"
+
 namespace cafmq {
 
 namespace bypass {

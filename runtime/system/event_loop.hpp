@@ -19,6 +19,7 @@
 #include <thread>
 #include <vector>
 
+#include "actors/broker/protocol/job_messages.hpp"
 #include "runtime/system/busy_poll.hpp"
 #include "runtime/system/client_read_budget.hpp"
 #include "runtime/system/link_backlog.hpp"

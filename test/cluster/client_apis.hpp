@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "actors/support/request_actor.hpp"
-#include "messages/admin/recall.hpp"
+#include "messages/producing.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/push_consumer.hpp"

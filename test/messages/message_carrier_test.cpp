@@ -4,9 +4,10 @@
 #include <caf/binary_serializer.hpp>
 #include <doctest/doctest.h>
 
-#include "messages/message_list.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
+#include "messages/message_carrier.hpp"
 #include "messages/register_messages.hpp"
+#include "messages/send_receipt.hpp"
 
 using namespace cafmq;
 
@@ -35,7 +36,7 @@ TEST_CASE("message_carrier: it has the bytes and the text of CAF's own carrier")
 }
 
 TEST_CASE("message_carrier: it moves rvalues, copies the rest, and destroys what it holds") {
-  send_batch batch;
+  local_send batch;
   batch.charge = std::make_shared<int>();
   const std::weak_ptr<void> copies = batch.charge;
   {
@@ -45,9 +46,9 @@ TEST_CASE("message_carrier: it moves rvalues, copies the rest, and destroys what
     const auto shared = moved->move_content_to_message();
     auto changed = shared;
     CHECK(copies.use_count() == 2);
-    changed.get_mutable_as<send_batch>(0).count = 7;
+    changed.get_mutable_as<local_send>(0).count = 7;
     CHECK(copies.use_count() == 3);
-    CHECK(shared.get_as<send_batch>(0).count == 1);
+    CHECK(shared.get_as<local_send>(0).count == 1);
   }
   CHECK(copies.expired());
 }

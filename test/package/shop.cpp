@@ -15,15 +15,15 @@ std::string send_and_receive(const message& m) {
 
   cafmq::producer producer{client};
   auto sent = producer.send({{settings.topic}, std::to_string(m.order) + ": " + m.text});
-  if (!sent) throw std::runtime_error(sent.sentence());
+  if (!sent) throw std::runtime_error(sent.message());
 
   cafmq::consumer_config reading;
   reading.consumer_group = "billing";
   reading.from = cafmq::consume_from::first_offset;
   cafmq::pull_consumer consumer{client, reading};
   if (auto subscribed = consumer.subscribe(settings.topic); !subscribed)
-    throw std::runtime_error(subscribed.sentence());
+    throw std::runtime_error(subscribed.message());
   auto received = consumer.poll(std::chrono::seconds{20});
-  if (!received) throw std::runtime_error(received.sentence());
+  if (!received) throw std::runtime_error(received.message());
   return received->empty() ? "nothing" : std::string{received->front().body()};
 }

@@ -77,7 +77,7 @@ std::vector<received_message> messages_in(const byte_block& records) {
 /// All messages of a queue, pulled as a consumer pulls them.
 std::vector<received_message> pull_all(const store_view& view, const local_queue& queue) {
   std::vector<received_message> messages;
-  pull_messages pull;
+  local_pull pull;
   pull.topic = queue.topic;
   pull.queue = queue.id;
   pull.from = view.bounds(queue).min;
@@ -238,7 +238,7 @@ void check_without_fault(const std::string& path) {
   CHECK(summary->faults == 0);
 }
 
-send_batch batch_of(const local_queue& queue, const std::vector<std::string>& bodies) {
+local_send batch_of(const local_queue& queue, const std::vector<std::string>& bodies) {
   std::vector<std::uint8_t> drafts;
   std::string properties;
   append_property(properties, "KEYS", "appended");
@@ -251,7 +251,7 @@ send_batch batch_of(const local_queue& queue, const std::vector<std::string>& bo
     d.properties = properties;
     encode_draft(drafts, d);
   }
-  send_batch batch;
+  local_send batch;
   batch.topic = queue.topic;
   batch.queue = queue.id;
   batch.count = static_cast<std::int32_t>(bodies.size());

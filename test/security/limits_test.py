@@ -123,13 +123,14 @@ class Checks:
             self.ask(client, code, FIELDS, b"," * 262_144, limit=262_144)
 
     def native_requests(self) -> None:
-        """A length at each of the first positions: as long as a body allows, and far longer."""
+        """A length at each of the first positions: as long as a body allows, and far longer. A surplus byte makes each one invalid."""
         client = self.remoting()
-        for kind in found_in("messages/request_table.hpp", r"X\((\w+), \w+, (?:broker|controller), \w+, \w+, users,"):
+        for kind in found_in("messages/requests/*.hpp", r"X\((\w+), \w+, (?:broker|controller), \w+, users,"):
             for before in range(6):
                 for length in (256 * KIB, (1 << 32) - 1):
-                    got = self.ask(client, 30001, {"type": f"cafmq::{kind}"}, bytes(before) + wire.varint(length) + bytes(260 * KIB))
-                    expect(got["code"] != 0, kind)
+                    fields = bytes(before) + length.to_bytes(4, "big") + bytes(260 * KIB)
+                    got = self.ask(client, 30001, {"type": kind, "protocol": "2"}, len(fields).to_bytes(4, "big") + fields + b"x")
+                    expect(got["code"] != 0 and "1.x" not in got["remark"], kind)
 
     def products(self) -> None:
         def heartbeat(client: str = "c", groups: int = 0, topics: int = 0, tag: str = "*") -> tuple[int, Json, bytes]:

@@ -74,7 +74,7 @@ TEST_CASE_FIXTURE(broadcast_stage, "drain: a broadcasting member reports what it
     CHECK(must<committed_offsets>(fetch_offsets{caches, {queue}}).positions.at(0).offset
           == no_offset);
   }
-  SUBCASE("or nothing, if it is of an earlier release") {
+  SUBCASE("or nothing") {
     must<offsets_committed>(commit_offsets{caches, {"one"}, {}});
     CHECK(unread() == 3);
     CHECK(unread_after_pull("one", 3) == 0);

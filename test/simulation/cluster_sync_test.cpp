@@ -1,7 +1,6 @@
 #include "actors/broker/cluster_sync/sync_plan.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "config/cluster_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/codec/group_json.hpp"
@@ -36,7 +35,8 @@ struct sync_stage : live_stage {
     return setting_in(must<broker_settings>(get_settings{}, name), key).value_or("none");
   }
   group_settings ledger_on(const std::string& name) {
-    return decode_group_settings(must<group_config>(get_group_config{{"ledger"}}, name).json);
+    return must<group_config>(get_group_config{{"ledger"}}, name)
+      .settings.value_or(group_settings{});
   }
   std::string disagreement(const std::string& name) {
     return alert(store_alert::disagreement, name).sentence;
@@ -49,7 +49,7 @@ TEST_CASE_FIXTURE(sync_stage, "cluster sync: a broker that was down or is added 
   auto bills = topic_on("a", "bills");
   apply_missed_changes(bills, {{"reserve.time", {1, "90"}}});
   must<topic_changed>(update_topic{bills});
-  must<group_updated>(configure_group{.group = {"ledger"}, .consume_orderly = 1});
+  must<group_updated>(update_group{.group = {"ledger"}, .consume_orderly = 1});
   set_for_cluster({{"fileReservedTime=500"}});
   change({"maxMessageSize=77"});
   restart();
@@ -64,7 +64,7 @@ TEST_CASE_FIXTURE(sync_stage, "cluster sync: a broker that was down or is added 
     CHECK_FALSE(has_topic(name, "orders")); // these were meant for one broker
     CHECK(setting(name, "store.maxMessageSize") == "1000");
   }
-  must<group_updated>(configure_group{.group = {"ledger"}, .consume_orderly = 0});
+  must<group_updated>(update_group{.group = {"ledger"}, .consume_orderly = 0});
   set_for_cluster({{}, {"fileReservedTime"}});
   system.advance(25s);
   for (const std::string name : {"a", "b", "c"}) {
@@ -87,8 +87,7 @@ TEST_CASE_FIXTURE(sync_stage, "cluster sync: a missed deletion is reported, and 
 
 TEST_CASE_FIXTURE(sync_stage,
                   "cluster sync: what mqadmin sets on one broker reaches only new ones") {
-  must<group_updated>(
-    update_group{.group = {"ledger"}, .settings = group_settings{.consume_orderly = true}});
+  must<group_updated>(local_group_update{{{"ledger"}}, group_settings{.consume_orderly = true}});
   system.advance(25s);
   CHECK_FALSE(ledger_on("b").consume_orderly);
   CHECK(disagreement("b").starts_with("group ledger has other settings on broker a"));

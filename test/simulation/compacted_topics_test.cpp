@@ -1,6 +1,7 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/compaction.hpp"
 #include "messages/gateway_requests.hpp"
+#include "messages/queue_bounds.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace compacted_topics_test {

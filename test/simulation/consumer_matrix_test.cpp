@@ -96,7 +96,7 @@ public:
       of.steps.push_back({.what = deed::start, .who = {one.name}});
     REQUIRE_FALSE(stage_.open(of));
     for (const auto* broker : {"a", "b"})
-      if (rejects) ask<group_updated>(broker, configure_group{{"billing"}, 0});
+      if (rejects) ask<group_updated>(broker, update_group{{"billing"}, 0});
     // A pull consumer cannot fail a message, so its group has had a push consumer.
     rejects ? act({.what = deed::start, .who = {"consumer"}}) : start_consumer();
   }
@@ -188,12 +188,12 @@ public:
     return *reply;
   }
 
-  void configure(const std::string& group, const std::map<std::string, std::string>& attributes) {
+  void configure(const std::string& group, const attribute_changes& attributes) {
     for (const auto* broker : {"a", "b"})
-      ask<group_updated>(broker, configure_group{.group = {group}, .attributes = attributes});
+      ask<group_updated>(broker, update_group{.group = {group}, .attributes = attributes});
   }
 
-  std::string refusal_of(const configure_group& request) {
+  std::string refusal_of(const update_group& request) {
     const auto done =
       stage_.cluster().system.await<group_updated>(stage_.cluster().broker("a"), request, 5s);
     return done ? "" : sentence(done.error());
@@ -328,8 +328,7 @@ void check_recreation(const kind& own) {
 /// The lane has no consumers, so its messages wait until it is closed.
 void check_lane(const kind& own) {
   cell run{own};
-  std::map<std::string, std::string> lane{{lane_parent_attribute, "billing"},
-                                          {lane_percent_attribute, "100"}};
+  attribute_changes lane{{lane_parent_attribute, "billing"}, {lane_percent_attribute, "100"}};
   if (own.is("lite")) {
     CHECK(run.refusal_of({.group = {"canary"}, .attributes = lane}).ends_with("with lite groups"));
     return;

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "messages/admin/offset_reset.hpp"
+#include "messages/groups.hpp"
 #include "support/consuming_stage.hpp"
 
 namespace consuming_test {

@@ -3,6 +3,7 @@
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::fetches_test {
@@ -73,15 +74,6 @@ TEST_CASE("fetches: with several in flight, a send does not wait for earlier ack
     s.run("b");
     CHECK(s.round_trips() == (fetches == 1 ? 2 : 1));
   }
-}
-
-TEST_CASE("fetches: a master that does not report the setting gets one at a time") {
-  replica_pair s{3};
-  s.network.loses = [](auto, auto, const caf::message& sent) {
-    return sent.match_elements<broker_settings>();
-  };
-  s.run("b");
-  CHECK(s.round_trips() == 2);
 }
 
 TEST_CASE("fetches: a slave catches up across segments and a restart of its master") {

@@ -7,7 +7,6 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/admin/offset_reset.hpp"
@@ -15,10 +14,13 @@
 #include "messages/choosing_members.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/groups.hpp"
 #include "messages/lag_snapshot.hpp"
 #include "messages/lite.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 using namespace std::chrono_literals;
@@ -66,7 +68,7 @@ public:
     topic_config topic;
     topic.topic = orders;
     topic.read_queues = topic.write_queues = 2;
-    configure_group settings{{"billing"}, 1'000, 1, kind_ == kind::fifo_pop ? 1 : 0};
+    update_group settings{{"billing"}, 1'000, 1, kind_ == kind::fifo_pop ? 1 : 0};
     if (kind_ == kind::lite) {
       topic.attributes["message.type"] = "LITE";
       topic.read_queues = topic.write_queues = 1;
@@ -79,9 +81,9 @@ public:
     reset(groups_.front());
     if (seed / kinds % 2 == 1 && kind_ < kind::lite) {
       must<group_updated>(
-        configure_group{.group = {"canary"},
-                        .attributes = {{lane_parent_attribute, "billing"},
-                                       {lane_filter_attribute, "__SHARDINGKEY = 'k0'"}}});
+        update_group{.group = {"canary"},
+                     .attributes = {{lane_parent_attribute, "billing"},
+                                    {lane_filter_attribute, "__SHARDINGKEY = 'k0'"}}});
       groups_.push_back({{"canary"}});
     }
     for (auto& group : groups_) {
@@ -212,8 +214,8 @@ private:
                      .invisible = 10h,
                      .filter = filter()},
                     1};
-    const auto found = kind_ == kind::lite ? must<popped_lite>(wanted).messages
-                                           : must<popped_messages, pop_messages>(wanted);
+    const auto found =
+      kind_ == kind::lite ? must<popped_lite>(wanted).messages : must<popped_messages>(wanted.pop);
     auto delivery = found.deliveries.begin();
     for_each_record(found.records.span(), [&](const record_view& record) {
       group.queues.at(found.queue).held[record.offset.value] = {

@@ -7,13 +7,13 @@
 #include "messages/codec/lane_json.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
-#include "messages/server_messages.hpp"
 #include "messages/topic_retention.hpp"
+#include "messages/wire/all_messages.hpp"
 #include "support/producing_stage.hpp"
 
 namespace cafmq::test::lanes_test {
 
-using attributes = std::map<std::string, std::string>;
+using attributes = attribute_changes;
 using keys = std::multiset<std::string>;
 
 struct lane_stage : producing_stage {
@@ -24,7 +24,7 @@ struct lane_stage : producing_stage {
     return *reply;
   }
   std::string refusal(const std::string& group, const attributes& wanted) {
-    const auto reply = ask<group_updated>(configure_group{.group = {group}, .attributes = wanted});
+    const auto reply = ask<group_updated>(update_group{.group = {group}, .attributes = wanted});
     return reply ? "" : sentence(reply.error());
   }
   void set_lane(attributes wanted) {
@@ -36,7 +36,7 @@ struct lane_stage : producing_stage {
 
   lane_history history() {
     const auto config = must<group_config>(get_group_config{{"billing"}});
-    return decode_lane_history(decode_group_settings(config.json).lane_history);
+    return decode_lane_history(config.settings.value().lane_history);
   }
 
   void send(int count) {

@@ -214,7 +214,7 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: an ordered lane with a narrower filter get
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a FIFO lane can select by message group") {
   set_lane({{lane_filter_attribute, "__SHARDINGKEY IN ('0', '1')"}});
-  must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
+  must<group_updated>(update_group{.group = {"billing"}, .consume_orderly = 1});
   send(3);
   CHECK(pop("canary") == keys{"0", "1"});
   CHECK(pop("billing") == keys{"2"});
@@ -222,7 +222,7 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: a FIFO lane can select by message group") 
 
 TEST_CASE_FIXTURE(lane_stage, "lanes: a FIFO lane can select by another property") {
   SUBCASE("in a FIFO group") {
-    must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
+    must<group_updated>(update_group{.group = {"billing"}, .consume_orderly = 1});
   }
   SUBCASE("before its consumers turn out ordered") {}
   set_lane({{lane_filter_attribute, "region = 'eu'"}});
@@ -246,7 +246,7 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: the lane of an ordered parent pops in orde
 TEST_CASE_FIXTURE(lane_stage, "lanes: the lane of an ordered parent pulls only with locks") {
   SUBCASE("an orderly one") { order = pop_order::one_by_one; }
   SUBCASE("a FIFO group") {
-    must<group_updated>(configure_group{.group = {"billing"}, .consume_orderly = 1});
+    must<group_updated>(update_group{.group = {"billing"}, .consume_orderly = 1});
   }
   set_lane({{lane_percent_attribute, "100"}});
   send(2);
@@ -422,7 +422,7 @@ TEST_CASE_FIXTURE(lane_stage, "rate limits: responses are delayed, and a change 
     pull_for(2s);
     CHECK(std::abs(pull_for(5s) - 5 * limit) <= limit / 4);
   }
-  REQUIRE(refusal("billing", {{rate_limit_attribute, ""}}) == "");
+  REQUIRE(refusal("billing", {{rate_limit_attribute, std::nullopt}}) == "");
   pull_for(1s);
   CHECK(next.from.value == 3'000);
 }

@@ -1,5 +1,6 @@
 #include "actors/rules/light_rules.hpp"
 #include "messages/admin/group_changes.hpp"
+#include "messages/popping.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::light_simulation_test {

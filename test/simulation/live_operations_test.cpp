@@ -6,6 +6,8 @@
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/recall.hpp"
 #include "messages/admin/route_changes.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/transactions.hpp"
 #include "simulation/live_stage.hpp"
 
 namespace cafmq::live_operations_test {
@@ -239,7 +241,7 @@ TEST_CASE_FIXTURE(live_stage, "drain: only the counts of a leading master settle
   config.namesrv_addr = {"names:9876"};
   config.drain_to = "b";
   const auto drainer =
-    spawn_drain(system.system(), config, caf::actor_cast<drain_host_handle>(host),
+    spawn_drain(system.system(), config, caf::actor_cast<local_broker_handle>(host),
                 caf::actor_cast<connector_handle>(host));
   system.advance(10s);
   CHECK(last.phase == drain_phase::closed);

@@ -12,8 +12,11 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "messages/errors.hpp"
-#include "messages/operations.hpp"
+#include "messages/groups.hpp"
+#include "messages/name_server.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::live_testing {

@@ -5,6 +5,8 @@
 
 #include "messages/admin/broker_status.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/transactions.hpp"
 #include "support/consuming_stage.hpp"
 
 namespace cafmq::test::long_life_test {

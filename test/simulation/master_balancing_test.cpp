@@ -98,7 +98,7 @@ TEST_CASE("balancing: an operator's choice outlasts the controller leader, but n
 TEST_CASE("balancing: a switchover for a restart pauses it, and pins nothing") {
   three_machines cluster;
   for (const auto* name : {"a", "b", "c"})
-    cluster.order(switch_master{{name}, 2});
+    cluster.order(promote_member{{name}, 2, false});
   CHECK(cluster.masters_after(290s) == "222");
   CHECK(cluster.masters_after(25s) == "132");
 }

@@ -4,6 +4,7 @@
 #include <caf/actor_cast.hpp>
 #include <doctest/doctest.h>
 
+#include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/group_changes.hpp"
@@ -15,8 +16,13 @@
 #include "messages/admin/settings.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
+#include "messages/adoption.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
+#include "messages/name_server.hpp"
 #include "messages/operations.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/transactions.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::metadata_log_test {
@@ -28,7 +34,7 @@ const local_queue orders{{"orders"}, {0}};
 
 /// "a" is the SYNC_MASTER of "b". Both have ten messages, and the group has committed three.
 struct replicas : simulation::simulated_cluster {
-  explicit replicas(bool has_controller, const std::vector<std::string>& earlier_releases = {}) {
+  explicit replicas(bool has_controller) {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
     if (has_controller) {
@@ -45,8 +51,6 @@ struct replicas : simulation::simulated_cluster {
       ++config.broker_id;
       if (!has_controller) config.broker_role = broker_role_type::slave;
     }
-    for (const auto& name : earlier_releases)
-      network.earlier_releases.insert(address(name));
     restart("a");
     restart("b");
     for (int i = 0; i < 10; ++i)
@@ -144,6 +148,40 @@ TEST_CASE("D28: a wiped master gets its metadata back with the log") {
   CHECK(s.has_setting("a", "store.maxMessageSize=5000"));
 }
 
+TEST_CASE("D28: a wiped master gets the metadata that is only in its slave's files") {
+  replicas s{false};
+  s.kill("a");
+  s.kill("b");
+  s.wipe("b");
+  { // a log without metadata, as Apache's broker or release 1.1 leaves it
+    const auto now = s.system.wall_now();
+    auto store = message_store::open(s.disk("b"), simulation::small_store(), {}, "1", now);
+    REQUIRE(store);
+    for (int i = 0; i < 10; ++i)
+      REQUIRE((*store)->append({replicas::batch_for("orders")}, now));
+    REQUIRE((*store)->commit());
+    REQUIRE((*store)->sync());
+  }
+  s.metadata("b").files = {
+    {"topics.json",
+     R"({"topicConfigTable":{"orders":{"topicName":"orders","readQueueNums":3,"perm":6}}})"},
+    {"subscriptionGroup.json", R"({"subscriptionGroupTable":{"billing":{"groupName":"billing"}}})"},
+    {"consumerOffset.json", R"({"offsetTable":{"orders@billing":{"0":7}}})"}};
+  s.restart("b");
+  REQUIRE(s.committed("b") == 7);
+  int copies = 0;
+  s.network.watch = [&](auto, auto, const caf::message& what) {
+    copies += what.match_elements<copy_metadata>() ? 1 : 0;
+  };
+  s.restart("a", true);
+  s.network.watch = nullptr;
+  CHECK(copies == 1);
+  CHECK(s.committed("a") == 7);
+  CHECK(s.route("orders")->queues.at(0).read_queues == 3);
+  s.restart("a");
+  CHECK(s.committed("a") == 7);
+}
+
 TEST_CASE("D28: progress that a failover truncates is undone on the former master") {
   replicas s{true};
   s.separate();
@@ -173,22 +211,6 @@ TEST_CASE("D28: consumers commit on a full disk, and the log gets it when there 
   s.kill("a");
   s.system.advance(10s);
   CHECK(s.committed("b") == 6);
-}
-
-TEST_CASE("D28: replicas change between the log and the channel of earlier releases") {
-  replicas s{true, {"names", "controller", "a", "b"}};
-  s.restart("a");
-  CHECK(s.committed("b") == 3);
-  s.commit("b", 5);
-  s.create_topic("b", "bills");
-  CHECK(s.route("bills"));
-  s.network.earlier_releases.clear();
-  s.restart("b");
-  CHECK(s.committed("a") == 5);
-  s.commit("a", 8);
-  s.restart("a");
-  CHECK(s.committed("b") == 8);
-  CHECK(s.ask<topic_configs>("b", get_topic_configs{{"bills"}}));
 }
 
 TEST_CASE("D27: nothing is confirmed that a send would get no SEND_OK for") {
@@ -271,8 +293,8 @@ TEST_CASE("a new topic is registered alone, and a restarted name server gets all
   replicas s{true};
   std::size_t registered = 0;
   s.network.watch = [&](auto, auto, const caf::message& what) {
-    if (what.match_elements<register_replica>())
-      registered += what.get_as<register_replica>(0).replica.topics.size();
+    if (what.match_elements<register_broker>())
+      registered += what.get_as<register_broker>(0).topics.size();
   };
   s.system.advance(2min);
   registered = 0;

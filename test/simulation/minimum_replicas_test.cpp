@@ -3,6 +3,7 @@
 #include "messages/admin/broker_status.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::minimum_replicas_test {

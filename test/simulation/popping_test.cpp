@@ -6,6 +6,9 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
+#include "messages/popping.hpp"
 #include "support/consuming_stage.hpp"
 
 using namespace std::chrono_literals;

@@ -9,8 +9,11 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/groups.hpp"
 #include "messages/message_type.hpp"
 #include "messages/operations.hpp"
+#include "messages/popping.hpp"
+#include "messages/queue_bounds.hpp"
 #include "support/producing_stage.hpp"
 
 using namespace std::chrono_literals;

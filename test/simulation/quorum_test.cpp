@@ -11,8 +11,10 @@
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
+#include "messages/groups.hpp"
 #include "messages/operations.hpp"
 #include "messages/replica_state.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::quorum_test {
@@ -22,11 +24,9 @@ using std::chrono::milliseconds;
 
 /// The replicas "1", "2" and "3" of broker "a", with a controller. "1" is the master.
 struct three_replicas : simulation::simulated_cluster {
-  explicit three_replicas(const std::function<void(broker_config&)>& adjust = {},
-                          bool has_old_controller = false) {
+  explicit three_replicas(const std::function<void(broker_config&)>& adjust = {}) {
     add_name_server("names");
     add_controller("controller");
-    if (has_old_controller) network.earlier_releases.insert(address("controller"));
     REQUIRE_FALSE(start("names"));
     REQUIRE_FALSE(start("controller"));
     broker_config config;
@@ -98,7 +98,6 @@ TEST_CASE("D30: a frozen slave delays no send, unless all must be waited for") {
   CHECK_FALSE(delays_sends(three_replicas{[](auto& one) { one.min_in_sync_replicas = 1; }}));
   CHECK(delays_sends(three_replicas{[](auto& one) { one.min_in_sync_replicas = 3; }}));
   CHECK(delays_sends(three_replicas{[](auto& one) { one.all_ack_in_sync_state_set = true; }}));
-  CHECK(delays_sends(three_replicas{{}, true}));
 }
 
 TEST_CASE("D30: the slave that has the acknowledged messages is elected") {
@@ -388,8 +387,8 @@ TEST_CASE("D32: a change without a quorum takes effect, and is not confirmed unt
       return result ? errc::none : code_of(result.error());
     };
     const change_settings settings{{"store.fileReservedTime=2160"}};
-    const auto changed = s.system.request<settings_changed>(
-      caf::actor_cast<operations_handle>(s.broker("1")), settings);
+    const auto changed =
+      s.system.request<settings_changed>(caf::actor_cast<broker_handle>(s.broker("1")), settings);
     return std::vector{code(s.within<topic_changed>(2s, update_topic{topic})),
                        code(s.within<group_updated>(2s, update_group{{"billing"}, 3})),
                        code(changed.get())};

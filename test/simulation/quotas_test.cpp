@@ -2,7 +2,6 @@
 
 #include "messages/admin/setting_changes.hpp"
 #include "messages/operations.hpp"
-#include "messages/send_user.hpp"
 #include "support/producing_stage.hpp"
 
 namespace cafmq::test::quotas_test {
@@ -20,7 +19,7 @@ errc send_as(producing_stage& s, std::string_view user, bool repeated = false) {
   batch.topic.value = "orders";
   batch.drafts = byte_block{std::move(drafts)};
   batch.repeated = repeated;
-  set_user(batch, user);
+  batch.user = user;
   const auto receipt = s.system.ask<send_receipt>(s.broker("a"), batch);
   return receipt ? errc::none : code_of(receipt.error());
 }

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "messages/admin/cluster_info.hpp"
+#include "messages/name_server.hpp"
 #include "messages/reachability.hpp"
 #include "messages/remoting/command.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
@@ -50,7 +51,7 @@ struct three_machines : simulation::simulated_cluster {
     for (const auto& name : servers)
       if (runs(name)
           && system
-               .ask<name_server_status>(caf::actor_cast<reachability_handle>(name_server(name)),
+               .ask<name_server_status>(caf::actor_cast<name_server_handle>(name_server(name)),
                                         get_name_server_status{})
                ->obstacle.empty())
         result.push_back(name);

@@ -3,6 +3,7 @@
 #include <span>
 
 #include "actors/client/remoting/remote_line.hpp"
+#include "messages/consuming.hpp"
 #include "messages/remoting/command.hpp"
 #include "runtime/testing/scenario/play.hpp"
 #include "runtime/testing/scenario/story_check.hpp"

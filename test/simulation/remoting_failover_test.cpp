@@ -167,8 +167,7 @@ struct replicated_cluster : simulation::simulated_cluster {
   }
 
   bool is_forwarding(const std::string& replica) {
-    return system.ask<access_answer>(broker(replica), access_request{tunnel_probe_code})->remark
-           == tunnel_probe_forwarding;
+    return system.ask<forwarding_status>(broker(replica), get_forwarding_status{})->is_needed;
   }
 
   std::map<std::string, gateway::session_maker> sessions;

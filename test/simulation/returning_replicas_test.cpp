@@ -4,6 +4,7 @@
 
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/testing/scenario/virtual/disk_wounds.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"

@@ -1,5 +1,4 @@
 #include "messages/admin/recall.hpp"
-#include "messages/admin/topic_recall.hpp"
 #include "messages/scheduled.hpp"
 #include "simulation/live_stage.hpp"
 
@@ -48,8 +47,12 @@ TEST_CASE_FIXTURE(scheduling_cluster,
   schedule("other", "x", "600", property::delay_seconds, "bills");
   schedule("level-2", "x", "2", property::delay);
   schedule("level-9", "y", "9", property::delay);
-  must<message_recalled>(recall_in_topic{"recalled", {"orders"}, system.wall_now() + 600'000},
-                         name);
+  must<message_recalled>(recall_message{"recalled", {"orders"}, system.wall_now() + 600'000}, name);
+  for (const std::string& key : {std::string{"a\2REAL_TOPIC\1bills"}, std::string(40'000, 'k')}) {
+    const recall_message malformed{key, {"orders"}, system.wall_now() + 600'000};
+    CHECK(code_of(system.await<message_recalled>(broker(name), malformed, 5s).error())
+          == errc::invalid_parameter);
+  }
   CHECK(listed({}) == texts{"soon", "late", "other", "level-2", "level-9"});
   CHECK(listed({{"orders"}, "x"}) == texts{"soon", "late", "level-2"});
   CHECK(listed({{"orders"}, "late"}) == texts{"late"});

@@ -3,6 +3,9 @@
 #include "messages/admin/controller_status.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
+#include "messages/popping.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::stored_grants_test {

@@ -4,6 +4,8 @@
 #include "messages/admin/topic_stats.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
+#include "messages/transactions.hpp"
 #include "support/consuming_stage.hpp"
 
 using namespace std::chrono_literals;

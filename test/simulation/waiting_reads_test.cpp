@@ -4,8 +4,8 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/popping.hpp"
 #include "support/producing_stage.hpp"
 
 using namespace std::chrono_literals;
@@ -44,15 +44,15 @@ struct stage : producing_stage {
     system.advance(2s);
     REQUIRE(*responses == 0);
   }
-  void limit(const std::string& rate) {
+  void limit(const std::optional<std::string>& rate) {
     REQUIRE(ask<group_updated>(
-      configure_group{.group = {"billing"}, .attributes = {{rate_limit_attribute, rate}}}));
+      update_group{.group = {"billing"}, .attributes = {{rate_limit_attribute, rate}}}));
   }
 };
 
 TEST_CASE("waiting reads: they get nothing that is sent after consuming was forbidden") {
   for (const bool pops : {false, true})
-    for (const auto* rate : {"", "100"})
+    for (const auto& rate : {std::optional<std::string>{}, std::optional<std::string>{"100"}})
       for (const bool pauses_group : {true, false}) {
         stage s;
         s.limit(rate);

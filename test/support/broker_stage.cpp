@@ -12,6 +12,8 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/topic_configs.hpp"
+#include "messages/controlling.hpp"
+#include "messages/local_join.hpp"
 #include "support/refusals.hpp"
 
 namespace cafmq::test {
@@ -20,19 +22,17 @@ namespace {
 
 using behind = std::shared_ptr<broker_stage::behind>;
 
-using log_inbox = extended_handle<commit_log_handle, send_receipt(confirm_log)>;
-
-log_inbox::behavior_type log_stand_in(log_inbox::pointer self, behind seen) {
+caf::behavior log_stand_in(caf::event_based_actor* self, behind seen) {
   make_safe(self);
   return {
-    [=](const send_batch& batch) -> caf::result<send_receipt> {
+    [=](const local_send& batch) -> caf::result<send_receipt> {
       send_receipt receipt;
       receipt.first_offset = {static_cast<std::int64_t>(seen->stored.size())};
       seen->stored.push_back(batch);
       seen->stored.back().charge.reset();
       return receipt;
     },
-    [=](const send_oneway& oneway) {
+    [=](const local_oneway& oneway) {
       seen->oneway.push_back(oneway.batch);
       seen->oneway.back().charge.reset();
     },
@@ -59,15 +59,14 @@ log_inbox::behavior_type log_stand_in(log_inbox::pointer self, behind seen) {
   };
 }
 
-message_queue_handle::behavior_type queue_stand_in(message_queue_handle::pointer self,
-                                                   commit_log_handle log, behind seen) {
+caf::behavior queue_stand_in(caf::event_based_actor* self, commit_log_handle log, behind seen) {
   make_safe(self);
   return {
-    [=](const send_batch& batch) -> caf::result<send_receipt> {
+    [=](const local_send& batch) -> caf::result<send_receipt> {
       return self->delegate(log, batch);
     },
-    [=](const send_oneway& oneway) { self->send(log, oneway); },
-    [=](const pull_messages& pull) -> caf::result<pulled_messages> {
+    [=](const local_oneway& oneway) { self->send(log, oneway); },
+    [=](const local_pull& pull) -> caf::result<pulled_messages> {
       seen->pulls.push_back(pull);
       if (pull.from.value > 8)
         return pulled_messages{pull_status::offset_illegal, {8}, {3}, {8}, 0, {}};
@@ -81,11 +80,9 @@ message_queue_handle::behavior_type queue_stand_in(message_queue_handle::pointer
   };
 }
 
-using stand_in_group = consumer_group_handle::extend_with<publishing_group_handle>;
-
-stand_in_group::behavior_type group_stand_in(stand_in_group::pointer self, group_name group,
-                                             group_host_handle host, metadata_store_handle metadata,
-                                             behind seen) {
+caf::behavior group_stand_in(caf::event_based_actor* self, group_name group,
+                             local_broker_handle host, metadata_store_handle metadata,
+                             behind seen) {
   make_safe(self);
   auto summary = [=] {
     group_summary result;
@@ -99,7 +96,7 @@ stand_in_group::behavior_type group_stand_in(stand_in_group::pointer self, group
     self->quit(std::move(message.reason));
   });
   return {
-    [=](const join_consumer_group& request) -> caf::result<group_joined> {
+    [=](const local_join& request) -> caf::result<group_joined> {
       seen->joins.push_back(request.client.value);
       return group_joined{};
     },
@@ -129,8 +126,8 @@ stand_in_group::behavior_type group_stand_in(stand_in_group::pointer self, group
       return group_publication{
         std::make_shared<const published_group>(published_group{{summary(), {}, {}}})};
     },
-    refuse<popped_messages, pop_messages>(),
-    refuse<popped_settled, settle_popped>(),
+    refuse<popped_messages, local_pop>(),
+    refuse<popped_settled, local_settlement>(),
   };
 }
 
@@ -156,9 +153,9 @@ connector_stand_in(connector_handle::pointer self,
 
 /// Has one message, at position 0, and in each queue as many as its number says; a key query finds
 /// as many as it may.
-cold_reader_handle::behavior_type reader_stand_in() {
+caf::behavior reader_stand_in() {
   return {
-    [](const pull_messages&) { return pulled_messages{}; },
+    [](const local_pull&) { return pulled_messages{}; },
     [](const get_queue_bounds& query) {
       return queue_bounds{{0}, {query.queue.value}, 0, 0};
     },
@@ -189,7 +186,6 @@ duty_keeper_handle::behavior_type keeper_stand_in(duty_keeper_handle::pointer se
     [=](const master_told& told) { seen->masters.push_back(told.address); },
     ignore<follow_news>(),
     ignore<copies_changed>(),
-    ignore<reign_changed>(),
     ignore<hand_over>(),
     [](const get_replication_status&) -> caf::result<replication_status> {
       replication_status status;
@@ -224,7 +220,7 @@ void broker_stage::start_broker() {
   auto& tables = loaded->tables;
   const auto is_new = loaded->identity.id.empty();
   if (is_new) loaded->identity = {"store of " + config.broker_name, 1};
-  commit_log = system.spawn(log_stand_in, seen);
+  commit_log = spawn_partial<commit_log_handle>(system.system(), log_stand_in, seen);
   metadata = spawn_metadata_store(system.system(), placement::shared_thread,
                                   {.tables = tables,
                                    .files = port,
@@ -235,7 +231,7 @@ void broker_stage::start_broker() {
   broker_parts parts;
   parts.commit_log = commit_log;
   parts.metadata_store = metadata;
-  parts.cold_reader = system.spawn(reader_stand_in);
+  parts.cold_reader = spawn_partial<cold_reader_handle>(system.system(), reader_stand_in);
   parts.connector = connector_;
   parts.gauge = gauge;
   parts.clock = system.clock();
@@ -247,32 +243,33 @@ void broker_stage::start_broker() {
   parts.make_queue = [log = commit_log, known = seen](caf::actor_system& where, const local_queue&,
                                                       wall_time_ms topic_created) {
     known->lives.push_back(topic_created);
-    known->queues.push_back(where.spawn(queue_stand_in, log, known));
+    known->queues.push_back(spawn_partial<message_queue_handle>(where, queue_stand_in, log, known));
     return known->queues.back();
   };
   parts.make_consumer_group = [store = metadata, known = seen](caf::actor_system& where,
                                                                group_progress stored,
-                                                               group_host_handle front_door) {
+                                                               local_broker_handle front_door) {
     known->loaded[stored.group] = std::move(stored.offsets);
-    known->groups.push_back(where.spawn(group_stand_in, stored.group, front_door, store, known));
+    known->groups.push_back(spawn_partial<consumer_group_handle>(
+      where, group_stand_in, stored.group, front_door, store, known));
     return known->groups.back();
   };
   parts.make_group_reader = spawn_group_reader;
-  parts.make_lag_monitor = [](caf::actor_system& in, const lag_host_handle& front_door) {
+  parts.make_lag_monitor = [](caf::actor_system& in, const local_broker_handle& front_door) {
     return spawn_lag_monitor(in, {front_door, {}, {}, [] { return wall_time_ms{0}; }});
   };
   parts.make_producer_group = [settings = config](caf::actor_system& where,
                                                   const group_name& group) {
-    return spawn_producer_group(where, settings, group);
+    return spawn_producer_group(where, producer_group_settings_of(settings), group);
   };
   parts.stored_queues = [known = seen] { return known->stored_queues; };
   parts.last_stored = [known = seen](const local_queue&) { return known->last_stored; };
   parts.make_delays = {
-    [known = seen](caf::actor_system& where, const delay_host_handle&, delivery_mode) {
+    [known = seen](caf::actor_system& where, const local_broker_handle&, delivery_mode) {
       return where.spawn(deliverer_stand_in, known);
     }};
   if (has_keeper)
-    parts.make_duty_keeper = [this](caf::actor_system& where, const duty_host_handle& of) {
+    parts.make_duty_keeper = [this](caf::actor_system& where, const local_broker_handle& of) {
       host = of;
       return where.spawn(keeper_stand_in, seen);
     };

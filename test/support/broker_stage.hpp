@@ -10,6 +10,8 @@
 
 #include "actors/broker/dispatch/broker_actor.hpp"
 #include "messages/admin/topic_changes.hpp"
+#include "messages/groups.hpp"
+#include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 
@@ -54,11 +56,11 @@ public:
 
   // What reached the actors behind the front door. They live on the test's thread.
   struct behind {
-    std::vector<send_batch> stored;
-    std::vector<send_batch> oneway;
+    std::vector<local_send> stored;
+    std::vector<local_send> oneway;
     std::set<topic_name> removed;
     caf::error removal_failure; ///< what the store says to the next removals
-    std::vector<pull_messages> pulls;
+    std::vector<local_pull> pulls;
     std::vector<std::string> joins;                           ///< client ids
     std::map<group_name, std::vector<queue_position>> loaded; ///< offsets a group was made with
     std::vector<topic_queues_changed> told;                   ///< to any group
@@ -83,7 +85,7 @@ public:
   broker_handle broker;
   /// Set before the start: the broker obeys a duty keeper, which is the test.
   bool has_keeper = false;
-  duty_host_handle host;
+  local_broker_handle host;
   /// The keeper says what the broker is now.
   caf::expected<duty_changed> change(broker_duty duty, std::int64_t reign = 0) {
     return system.ask<duty_changed>(host, change_duty{duty, reign, {}});

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "messages/send_result.hpp"
 #include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::test {

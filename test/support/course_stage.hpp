@@ -9,6 +9,15 @@ namespace cafmq::test::elections {
 
 inline const broker_name name{"broker-a"};
 
+/// A `report_replica` whose condition follows from its log.
+struct member_report : report_member {
+  replica_standing standing{};
+
+  operator report_replica() const { // NOLINT(google-explicit-constructor)
+    return {*this, standing, {{last_epoch.number, log_end}, last_epoch.number}};
+  }
+};
+
 /// One leading controller, and members that report to it.
 struct course_stage {
   reign_register agreed;
@@ -20,8 +29,8 @@ struct course_stage {
     course.begin(now);
   }
 
-  static report_member member(std::int64_t id, std::int64_t log_end = 0, std::int64_t epoch = 0) {
-    report_member report;
+  static member_report member(std::int64_t id, std::int64_t log_end = 0, std::int64_t epoch = 0) {
+    member_report report;
     report.broker = name;
     report.member = id;
     report.address = std::to_string(id) + ":1";
@@ -33,7 +42,7 @@ struct course_stage {
     return report;
   }
   /// The log is as it is now.
-  void hear(report_member report) {
+  void hear(member_report report) {
     report.log_seen = now.time_since_epoch().count();
     course.hear(report, now);
   }
@@ -63,7 +72,7 @@ struct course_stage {
     REQUIRE(reign_register::was_done(agreed.apply(write_command(
       change_in_sync{name, now_agreed.epoch, now_agreed.revision, std::move(members), disks}))));
   }
-  /// As replicas of this release report. All logs have messages of the present epoch.
+  /// All logs have messages of the present epoch.
   report_replica replica(std::int64_t id, std::int64_t log_end,
                          replica_fault fault = replica_fault::none) const {
     const auto epoch = agreed.find(name)->reign.epoch;
@@ -81,8 +90,8 @@ struct course_stage {
   void begin_quorum_of_1() {
     begin_reign_of_1();
     const auto& last = agreed.find(name)->reign;
-    REQUIRE(reign_register::was_done(agreed.apply(write_command(change_replica_set{
-      {name, last.epoch, last.revision, {1, 2, 3}, {"disk 1", "disk 2", "disk 3"}}, 2}))));
+    REQUIRE(reign_register::was_done(agreed.apply(write_command(change_in_sync{
+      name, last.epoch, last.revision, {1, 2, 3}, {"disk 1", "disk 2", "disk 3"}, 2}))));
     for (std::int64_t id = 1; id <= 3; ++id)
       course.hear(replica(id, 100), now);
   }

@@ -25,7 +25,12 @@
 #include "messages/admin/topic_stats.hpp"
 #include "messages/admin/traffic.hpp"
 #include "messages/admin/users.hpp"
+#include "messages/consuming.hpp"
 #include "messages/handles/groups.hpp"
+#include "messages/name_server.hpp"
+#include "messages/popping.hpp"
+#include "messages/replication.hpp"
+#include "messages/transactions.hpp"
 #include "support/refusals.hpp"
 
 namespace cafmq::test {
@@ -70,7 +75,7 @@ caf::result<Reply> as_leader(fake_broker_script& script, Answer answer) {
   return answer(*script.queue);
 }
 
-group_joined join(broker_handle::pointer self, fake_queue& queue, const group_name& group) {
+group_joined join(caf::event_based_actor* self, fake_queue& queue, const group_name& group) {
   ++queue.joins;
   queue_assignment letter{group, {"broker-a"}, ++queue.revision, {}};
   letter.queues.push_back({{{"orders"}, {0}}, {queue.committed}, queue.history});
@@ -78,8 +83,8 @@ group_joined join(broker_handle::pointer self, fake_queue& queue, const group_na
   return {queue.revision};
 }
 
-broker_handle::behavior_type fake_broker(broker_handle::pointer self,
-                                         const std::shared_ptr<fake_broker_script>& script) {
+caf::behavior fake_broker(caf::event_based_actor* self,
+                          const std::shared_ptr<fake_broker_script>& script) {
   make_safe(self);
   return {
     [=](const send_batch& batch) -> caf::result<send_receipt> {
@@ -164,8 +169,7 @@ broker_handle::behavior_type fake_broker(broker_handle::pointer self,
   };
 }
 
-name_server_handle::behavior_type fake_name_server(name_server_handle::pointer self,
-                                                   const topic_route& route) {
+caf::behavior fake_name_server(caf::event_based_actor* self, const topic_route& route) {
   make_safe(self);
   return {
     refuse<broker_registered, register_broker>(),
@@ -185,11 +189,11 @@ name_server_handle::behavior_type fake_name_server(name_server_handle::pointer s
 
 broker_handle spawn_fake_broker(caf::actor_system& system,
                                 std::shared_ptr<fake_broker_script> script) {
-  return system.spawn(fake_broker, std::move(script));
+  return spawn_partial<broker_handle>(system, fake_broker, std::move(script));
 }
 
 name_server_handle spawn_fake_name_server(caf::actor_system& system, topic_route route) {
-  return system.spawn(fake_name_server, std::move(route));
+  return spawn_partial<name_server_handle>(system, fake_name_server, std::move(route));
 }
 
 } // namespace cafmq::test

@@ -8,8 +8,12 @@
 #include <optional>
 #include <vector>
 
+#include "messages/groups.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/name_server.hpp"
+#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::test {
 

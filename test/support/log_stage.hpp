@@ -45,7 +45,7 @@ struct log_stage {
   }
   std::vector<std::string> bodies(int queue = 0) const { return bodies_in(*view, "orders", queue); }
   std::int64_t stored() const { return view->bounds({{"orders"}, {0}}).max.value; }
-  caf::expected<send_receipt> send(send_batch batch) {
+  caf::expected<send_receipt> send(local_send batch) {
     batch.taken = system.now();
     return system.ask<send_receipt>(log, batch);
   }

@@ -9,6 +9,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace cafmq::test {

@@ -24,7 +24,7 @@ struct retention_stage : store_stage<faulty_directory> {
   }
 
   send_receipt put_draft(std::string_view topic, int queue, std::vector<std::uint8_t> draft) {
-    send_batch batch;
+    local_send batch;
     batch.topic.value = topic;
     batch.queue = {queue};
     batch.drafts = byte_block{std::move(draft)};

@@ -12,7 +12,7 @@
 namespace cafmq::test {
 
 /// Drafts for one queue, with a tag and a key each.
-inline send_batch batch_of(const std::string& topic, int queue,
+inline local_send batch_of(const std::string& topic, int queue,
                            const std::vector<std::string>& bodies, std::string_view tag = "paid") {
   byte_block::bytes drafts;
   for (const auto& body : bodies) {
@@ -25,7 +25,7 @@ inline send_batch batch_of(const std::string& topic, int queue,
     d.properties = properties;
     encode_draft(drafts, d);
   }
-  send_batch batch;
+  local_send batch;
   batch.producer_group = {"group"};
   batch.topic = {topic};
   batch.queue = {queue};
@@ -51,7 +51,7 @@ inline std::vector<std::string> bodies_in(const store_view& view, const std::str
                                           int queue, std::int64_t from = 0,
                                           message_filter filter = {}) {
   std::vector<std::string> result;
-  pull_messages pull;
+  local_pull pull;
   pull.topic = {topic};
   pull.queue = {queue};
   pull.from = {from};
@@ -91,7 +91,7 @@ struct store_stage {
     store = std::move(*opened);
   }
   /// The whole way of a burst with one batch; the receipt, or why not.
-  caf::expected<send_receipt> try_send(const send_batch& batch, bool synced = false) {
+  caf::expected<send_receipt> try_send(const local_send& batch, bool synced = false) {
     auto receipt = store->append(batch, now++);
     if (!receipt) return receipt;
     if (auto committed = store->commit(); !committed) return committed.error();
@@ -100,7 +100,7 @@ struct store_stage {
     store->publish(now);
     return receipt;
   }
-  send_receipt send(const send_batch& batch, bool synced = false) {
+  send_receipt send(const local_send& batch, bool synced = false) {
     auto receipt = try_send(batch, synced);
     if (!receipt) FAIL(sentence(receipt.error()));
     return *receipt;

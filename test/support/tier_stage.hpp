@@ -203,7 +203,7 @@ struct tier_stage : retention_stage {
   }
   caf::expected<pulled_messages> pull(const std::string& topic, std::int64_t from, int queue = 0,
                                       const message_filter& filter = {}) {
-    const pull_messages request{{}, {}, {topic}, {queue}, {from}, 3, 100'000, {}, filter};
+    const local_pull request{{{}, {}, {topic}, {queue}, {from}, 3, 100'000, {}, filter}};
     return across_tier<pulled_messages>(
       [&](tier_access& tier) { return store->view()->read(request, nullptr, &tier); });
   }

@@ -11,6 +11,7 @@
 #include "messages/batch_messages.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::test {
@@ -148,7 +149,7 @@ faulty_directory& virtual_cluster::disk(const std::string& name) {
   return cluster_.disk(name);
 }
 
-broker_handle virtual_cluster::broker(const std::string& name) const {
+local_broker_handle virtual_cluster::broker(const std::string& name) const {
   return cluster_.broker(name);
 }
 

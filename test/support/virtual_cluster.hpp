@@ -13,6 +13,7 @@
 #include "config/broker_config.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/client_consuming.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/faulty_directory.hpp"
@@ -76,7 +77,7 @@ public:
   /// The disk of a broker, to let it fail; also before the broker's first start.
   faulty_directory& disk(const std::string& broker = "broker-a");
   /// Null while it does not run.
-  broker_handle broker(const std::string& name = "broker-a") const;
+  local_broker_handle broker(const std::string& name = "broker-a") const;
   /// On every broker that runs.
   void create_topic(const std::string& topic, std::int32_t queues = 4);
   void alter_topic(const std::string& topic, std::int32_t read, std::int32_t write);

@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import classes
+import wire_layouts
 from links import faults_of_links
 from words import faults_of_words, legacy_names
 
@@ -27,7 +28,6 @@ ALSO_ALLOWED = [
     ("actors/broker/", ("actors/broker/context/", "actors/broker/protocol/", "actors/broker/shared/")),
     ("actors/broker/", "actors/broker/store/store_view.hpp"),
     ("actors/broker/store/", "actors/broker/store/"),
-    (("actors/broker/metadata_store/", "actors/broker/replication/"), "actors/broker/metadata_store/legacy/"),
     (("actors/broker/dispatch/", "actors/broker/groups/"), "actors/broker/lanes/lane_coordinator_actor.hpp"),
     ("actors/broker/dispatch/", ("actors/broker/groups/broker_groups_actor.hpp", "actors/broker/topics/topic_registry_actor.hpp",
                                  "actors/broker/registration/broker_registration_actor.hpp")),
@@ -37,7 +37,7 @@ ALSO_ALLOWED = [
     ("actors/gateway/grpc/", "actors/gateway/remoting/client_link.hpp"),
     (("actors/broker/", "actors/controller/", "actors/security/"), "actors/broker/store/store_directory.hpp"),
 ]
-UMBRELLAS = ("messages/handles.hpp", "messages/type_ids.hpp", "messages/server_messages.hpp")
+ALL_MESSAGES = "messages/wire/all_messages.hpp"
 SIMULATOR_USERS = ("runtime/testing/", "runtime/cli/")
 NOT_CODE = re.compile(r"""//[^\n]*|R"(\w*)\(.*?\)\1"|'\\?.'|"(?:[^"\\\n]|\\.)*" """.strip(), re.S)  # comments and literals
 # A search in an error's text, or its comparison with a literal. Text that was copied to another name first is not found.
@@ -106,7 +106,7 @@ def faults_of(path):
             yield f"{path}: includes {include}: {layer} may not know {target}; move the declaration down or pass it in"
         if include in ("caf/all.hpp", "caf/io/all.hpp"):
             yield f"{path}: includes {include}, which costs seconds: include what is used"
-        if include in UMBRELLAS and layer in LAYERS and path not in UMBRELLAS and (include != UMBRELLAS[-1] or path.endswith(".hpp")):
+        if include == ALL_MESSAGES and layer in LAYERS and path.endswith(".hpp"):
             yield f"{path}: includes {include}, so each message rebuilds it: include messages/handles/ROLE.hpp and the messages used"
         if include == "nlohmann/json.hpp" and path.endswith(".hpp") and layer in LAYERS:
             yield f"{path}: nlohmann/json.hpp in a header costs every includer two seconds: keep it in the .cpp"
@@ -239,14 +239,24 @@ def faults_of_class_sizes(sources, lowers):
     return classes.faults_of_classes(sizes, listed)
 
 
+def faults_of_wire(sources, records):
+    present = wire_layouts.layouts_of(sources)
+    faults = list(wire_layouts.faults_of_layouts(present, wire_layouts.parse_list(wire_layouts.LIST.read_text(encoding="utf-8"))))
+    if records and not faults:
+        wire_layouts.LIST.write_text(wire_layouts.format_list(present), encoding="utf-8")
+    return faults
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--lower", action="store_true", help=f"first lower the counts in {classes.LIST.name} to the present ones")
+    parser.add_argument("--record-wire", action="store_true", help=f"add new messages and fields to {wire_layouts.LIST.name}")
     options = parser.parse_args()
     faults = [fault for path in tracked("*.cpp", "*.hpp") for fault in faults_of(path)]
     sources = {path: without_text((ROOT / path).read_text(encoding="utf-8")) for path in tracked("*.cpp", "*.hpp")}
     faults += faults_of_words(sources, legacy_names())
     faults += faults_of_class_sizes(sources, options.lower)
+    faults += faults_of_wire(sources, options.record_wire)
     faults += faults_of_invariants()
     faults += faults_of_allowances()
     faults += faults_of_events()

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/broker/protocol/second_clock.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"

@@ -5,10 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "actors/broker/protocol/second_clock.hpp"
 #include "actors/broker/shared/replica_clocks.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace caf {

@@ -7,6 +7,7 @@
 #include "actors/broker/cluster_sync/group_starts_actor.hpp"
 #include "actors/broker/cluster_sync/sync_plan.hpp"
 #include "actors/broker/context/cluster_lookup_actor.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/log.hpp"
@@ -61,9 +62,8 @@ struct sync_state {
 };
 
 using pointer = caf::stateful_actor<sync_state>*;
-using host_handle = broker_handle::extend_with<operations_handle, definitions_handle>;
 
-host_handle host_of(pointer self) { return caf::actor_cast<host_handle>(self->state.parts.broker); }
+local_broker_handle host_of(pointer self) { return self->state.parts.broker; }
 
 void end_round(pointer self, const std::set<std::string>& problems,
                std::chrono::milliseconds rest) {
@@ -81,7 +81,7 @@ void apply_change(pointer self, const std::string& subject, const Request& reque
                   const std::shared_ptr<std::set<std::string>>& problems, const countdown& open) {
   make_request(self, host_of(self), request_limit, request)
     .then(
-      [=](const reply_to<host_handle, Request>&) {
+      [=](const reply_to<local_broker_handle, Request>&) {
         log::info("cluster-change-applied", "this broker had missed a cluster-wide change of ",
                   subject, ", and has applied it");
         open.finish();
@@ -153,8 +153,7 @@ void start_groups_of_peers(pointer self) {
                           one.broker,
                           link->second.handle,
                           added_later.at(address),
-                          state.parts.metadata_store,
-                          link->second.capabilities.has(capability::broadcasters)},
+                          state.parts.metadata_store},
                          [self, other = one.broker] { self->state.starting.erase(other); });
   }
 }
@@ -209,8 +208,8 @@ void ask_peer(pointer self, const std::string& address, const countdown& open) {
   with_link(
     self, self->state.parts.connector, self->state.links.brokers, connect_broker{address},
     [=](const broker_link& link) {
-      if (!link.capabilities.has(capability::definitions)) return skip({});
-      make_request(self, caf::actor_cast<definitions_handle>(link.handle), request_limit,
+      if (!link.is_native) return skip({});
+      make_request(self, link.handle, request_limit,
                    get_definitions{self->state.peers.at(address).definitions.version})
         .then(take, skip);
     },

@@ -3,16 +3,17 @@
 #include <caf/actor.hpp>
 #include <memory>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "config/broker_config.hpp"
-#include "messages/client.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq {
 
 struct cluster_sync_parts {
   broker_config config;
-  broker_handle broker;
+  local_broker_handle broker;
   connector_handle connector;
   std::shared_ptr<broker_counters> counters; ///< gets the disagreements
   metadata_store_handle metadata_store;

@@ -11,6 +11,7 @@
 #include "messages/admin/group_list.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
+#include "messages/groups.hpp"
 #include "messages/operations.hpp"
 
 namespace cafmq::cluster_sync {
@@ -47,7 +48,7 @@ void start_group(caf::event_based_actor* self, const broker_handle& host, const 
 
 void start_broadcaster(caf::event_based_actor* self, const group_start_job& job,
                        const broadcast_subscription& member) {
-  const auto store = caf::actor_cast<typed_handle<void(add_broadcast_queues)>>(job.metadata_store);
+  const auto store = job.metadata_store;
   if (const auto* topic = topic_among(job.topics, member.topic))
     self->anon_send(store, add_broadcast_queues{member.group, member.client,
                                                 added_queues(nullptr, *topic), member.since});
@@ -64,9 +65,8 @@ void start_broadcasters(caf::event_based_actor* self, const group_start_job& job
         for (const auto& client : group.clients)
           start_broadcaster(self, job, {group.group, client, read.topic});
   }
-  if (!may_have_offline || !job.lists_broadcasters) return open.finish();
-  make_request(self, caf::actor_cast<whole_broker_handle>(job.other_master), start_request_limit,
-               list_broadcast_members{})
+  if (!may_have_offline) return open.finish();
+  make_request(self, job.other_master, start_request_limit, list_broadcast_members{})
     .then(
       [=](const broadcast_member_list& known) {
         for (const auto& member : known.subscriptions)

@@ -4,8 +4,10 @@
 #include <functional>
 #include <vector>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "messages/handles/broker.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq::cluster_sync {
 
@@ -16,7 +18,6 @@ struct group_start_job {
   broker_handle other_master;
   std::vector<topic_config> topics; ///< as `topics_added_later` gives them
   metadata_store_handle metadata_store;
-  bool lists_broadcasters = false; ///< the other master also knows those that are offline
 };
 
 /// Gives the groups that read these topics on the other broker offset 0 here, once for each topic.

@@ -5,18 +5,17 @@
 #include <string>
 #include <variant>
 
-#include "messages/admin.hpp"
 #include "messages/admin/definitions.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/setting_changes.hpp"
 #include "messages/admin/topic_changes.hpp"
-#include "messages/operations.hpp"
+#include "messages/local_group_update.hpp"
 
 namespace cafmq {
 
 /// What a master does to agree with the other brokers of its cluster.
 struct sync_plan {
-  using request = std::variant<update_topic, update_group, change_settings>;
+  using request = std::variant<update_topic, local_group_update, change_settings>;
 
   /// The cluster-wide changes that it has missed, by their subjects: "topic orders".
   std::map<std::string, request> missed;

@@ -23,7 +23,9 @@
 #include "actors/rules/heartbeat.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/local_join.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -35,7 +37,7 @@ using namespace consumers;
 /// Who sends, as the member that `client` names; a sign of life.
 group_member hear(pointer self, const client_id& client) {
   auto& state = self->state;
-  auto known = state.tickets.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  auto known = state.tickets.find(sender_address(self));
   group_member who{client, known == state.tickets.end() ? 0 : known->second};
   state.machine.hear(who, self->clock().now());
   return who;
@@ -94,9 +96,9 @@ void clear_up(pointer self, const std::vector<group_member>& gone) {
   tell_members_changed(self);
 }
 
-caf::result<group_joined> join(pointer self, const join_consumer_group& request) {
+caf::result<group_joined> join(pointer self, const local_join& request) {
   auto& state = self->state;
-  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto address = sender_address(self);
   if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
   auto who = hear(self, request.client);
   const auto is_known = who.process != 0;
@@ -190,9 +192,8 @@ void take_from_slow_owners(pointer self) {
 /// A broadcasting member reads a queue from its start if that was added after it had joined.
 caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member& who,
                                                 const claim_queue& wanted) {
-  using checker = typed_handle<broadcast_start_checked(check_broadcast_start)>;
   const auto& parts = self->state.parts;
-  const auto session = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  const auto session = sender_address(self);
   auto promise = self->make_response_promise<queue_claimed>();
   const auto waiter =
     add_waiter(self, [=](const caf::error& why) mutable { promise.deliver(why); });
@@ -205,7 +206,7 @@ caf::result<queue_claimed> take_broadcast_start(pointer self, const group_member
     apply_effects(self);
   };
   if (wanted.from.value <= 0) respond({}); // nothing is skipped, so it need not wait for the store
-  make_request(self, caf::actor_cast<checker>(parts.metadata_store), caf::infinite,
+  make_request(self, parts.metadata_store, caf::infinite,
                check_broadcast_start{parts.group, who.client, {wanted.queue, wanted.from}, session})
     .then(respond, [=](const caf::error&) mutable { respond({}); });
   return promise;
@@ -216,8 +217,7 @@ caf::result<queue_claimed> take_claim(pointer self, const claim_queue& wanted) {
   const auto who = hear(self, wanted.client);
   if (!machine.subscriptions().contains(wanted.queue.topic)
       && !std::exchange(self->state.has_unlisted_topic, true))
-    self->send(caf::actor_cast<typed_handle<void(unlisted_topic_claimed)>>(self->state.parts.host),
-               unlisted_topic_claimed{self->state.parts.group});
+    self->send(self->state.parts.host, unlisted_topic_claimed{self->state.parts.group});
   // A start looks carried if the client has asked for it on another connection, like the VIP one.
   if ((is_start_position(wanted.origin) || is_carried_position(wanted.origin))
       && machine.membership().model() == message_model::broadcasting)
@@ -282,7 +282,8 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   state.queues = cluster_queues{state.broker};
   if (planted(bug::forget_offsets)) parts.committed.clear();
   state.machine = progress_machine(config, parts.group, queue_facts_of(parts), parts.committed,
-                                   std::exchange(parts.former_owners, {}), self->clock().now());
+                                   std::exchange(parts.former_owners, {}),
+                                   std::exchange(parts.resets, {}), self->clock().now());
   state.progress = progress_table{self->clock().now()};
   state.parts = std::move(parts);
   state.parts.committed.clear();
@@ -314,7 +315,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
   const auto scan = config.scan_not_active_channel_interval;
   self->delayed_send(self, scan, expire_silent{});
   return {
-    [=](const join_consumer_group& request) { return join(self, request); },
+    [=](const local_join& request) { return join(self, request); },
     [=](const leave_consumer_group& request) { return leave(self, request); },
     [=](const release_queues& notice) {
       self->state.machine.release(hear(self, notice.client), notice.queues);
@@ -337,8 +338,8 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
     [=](const publish_group& request) { return publish(self, request.fresh); },
     [=](const remove_group_topic& request) { return remove_topic(self, request.topic); },
     [=](const get_group_summary& request) { return summarize(self, request.fresh); },
-    [=](pop_messages& wanted) { return pop(self, wanted); },
-    [=](const settle_popped& request) { return settle_pops(self, request); },
+    [=](local_pop& wanted) { return pop(self, wanted); },
+    [=](const local_settlement& request) { return settle_pops(self, request); },
     [=](expire_silent) {
       expire(self);
       keep_popped_queues(self);
@@ -361,8 +362,8 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
       if (const auto process = hear(self, {}).process) self->state.machine.note_forwarded(process);
     },
     [=](const choose_queues& wanted) { return choose(self, wanted); },
-    [=](const sync_lite_topics& request) { return lite::take_sync(self, request); },
-    [=](pop_lite& wanted) { return lite::take_pop(self, wanted); },
+    [=](const local_lite_sync& request) { return lite::take_sync(self, request); },
+    [=](local_lite_pop& wanted) { return lite::take_pop(self, wanted); },
     [=](const get_unfinished& request) { return unfinished_in(self, request); },
     [=](const prepare_lane& request) { prepare_as_lane(self, request); },
     [=](read_policy_changed) { end_waiting_pops(self); },
@@ -376,8 +377,7 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
 
 consumer_group_handle spawn_consumer_group(caf::actor_system& system, const broker_config& config,
                                            consumer_group_parts parts) {
-  return caf::actor_cast<consumer_group_handle>(
-    system.spawn(consumer_group_actor, config, std::move(parts)));
+  return system.spawn(consumer_group_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

@@ -3,13 +3,16 @@
 #include <functional>
 #include <vector>
 
+#include "actors/broker/protocol/group_handles.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/shared/log_past.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/groups.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace caf {
 class actor_system;
@@ -22,12 +25,13 @@ struct consumer_group_parts {
   group_name group;
   std::vector<queue_position> committed; ///< stored offsets
   metadata_store_handle metadata_store;
-  group_host_handle host;                                 ///< asked for the queues of topics
+  local_broker_handle host;                               ///< asked for the queues of topics
   std::function<queue_bounds(const local_queue&)> bounds; ///< for the lag in descriptions
   wall_clock clock;
   log_past past{}; ///< what has become of offsets of earlier lives of the log
   /// Members that had queues at another broker of this name. Each gets its own back, if it comes.
   std::vector<queue_owner> former_owners{};
+  std::vector<queue_reset> resets{};  ///< that were saved with them
   std::vector<pop_progress> popped{}; ///< what members had popped there
   /// Behind what was read for the group last; null: nobody knows.
   std::function<queue_offset(const local_queue&)> given{};

@@ -21,7 +21,6 @@
 #include "actors/broker/consumer_group/progress_machine.hpp"
 #include "actors/broker/consumer_group/progress_table.hpp"
 #include "actors/broker/consumer_group/unsaved_pops.hpp"
-#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 #include "actors/support/rate_meter.hpp"
@@ -69,14 +68,11 @@ CAFMQ_LOCAL_MESSAGE(cafmq::consumers::end_grant_wait)
 namespace cafmq::consumers {
 
 using inbox =
-  extended_handle<consumer_group_handle, void(expire_silent), void(rebalance), void(take_overdue),
+  extended_handle<consumer_group_handle, queue_claimed(claim_queue), chosen_queues(choose_queues),
+                  void(member_forwarded), void(expire_silent), void(rebalance), void(take_overdue),
                   void(save_changes), void(end_commit_round), void(save_popped_soon),
-                  void(look_at_popped), void(end_last_pops), queue_claimed(claim_queue),
-                  chosen_queues(choose_queues), lite_topics_synced(sync_lite_topics),
-                  popped_lite(pop_lite), unfinished_messages(get_unfinished), void(prepare_lane),
-                  void(member_forwarded), void(read_policy_changed), popped_settled(reclaim_popped),
-                  group_publication(publish_group), offsets_committed(remove_group_topic),
-                  void(confirm_again), void(end_grant_wait)>;
+                  void(look_at_popped), void(end_last_pops), void(confirm_again),
+                  void(end_grant_wait)>;
 
 using log_waiter = std::function<void(const caf::error&)>;
 
@@ -124,7 +120,7 @@ struct popped_state {
   };
   struct waiting_pop {
     using lite_promise = caf::typed_response_promise<popped_lite>;
-    pop_messages wanted;
+    local_pop wanted;
     std::variant<caf::typed_response_promise<popped_messages>, lite_promise> promise;
     popped_queue::time_point until{};
     std::uint64_t number = 0;

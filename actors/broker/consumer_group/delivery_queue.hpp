@@ -9,7 +9,6 @@
 
 #include "actors/broker/consumer_group/pop_buffer.hpp"
 #include "messages/popping.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 

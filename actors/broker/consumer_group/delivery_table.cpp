@@ -16,7 +16,7 @@ std::uint32_t key_number(std::string_view key) {
   return std::max<std::uint32_t>(hash, 1);
 }
 
-delivery_table::terms delivery_table::terms_of(const pop_messages& pop, bool is_ordered) {
+delivery_table::terms delivery_table::terms_of(const local_pop& pop, bool is_ordered) {
   return {pop.count_max,
           pop.bytes_max,
           pop.invisible,

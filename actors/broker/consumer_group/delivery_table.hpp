@@ -10,8 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "messages/group_progress.hpp"
+#include "messages/local_reads.hpp"
 #include "messages/popping.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 
@@ -42,7 +43,7 @@ public:
     std::uint32_t holder = 0;  ///< as in `open_message`
     std::string_view client{};
   };
-  static terms terms_of(const pop_messages& pop, bool is_ordered);
+  static terms terms_of(const local_pop& pop, bool is_ordered);
   /// The group stores it as a dead letter, and tries again after this invisible time.
   static terms dead_letter_terms() { return {.invisible = std::chrono::minutes{1}}; }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 
 namespace cafmq::consumers {
 

@@ -23,7 +23,7 @@ constexpr std::chrono::seconds popped_save_delay{1};
 void tell_owners(pointer self) {
   auto& state = self->state;
   if (auto owners = state.machine.take_changed_owners(self->clock().now()))
-    self->send(state.parts.metadata_store, save_owners{state.parts.group, std::move(*owners)});
+    self->send(state.parts.metadata_store, std::move(*owners));
 }
 
 void tell_offsets(pointer self) {

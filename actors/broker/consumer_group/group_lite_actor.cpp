@@ -81,7 +81,7 @@ caf::error check_room(consumer_group_state& state) {
   return {};
 }
 
-caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted) {
+caf::result<popped_lite> take_pop(pointer self, local_lite_pop& wanted) {
   auto& all = self->state.pops.lite;
   if (auto refused = check_new_pop(self->state, wanted)) return refused;
   if (auto refused = check_may_grant(self->state)) return refused; // each lite topic is ordered
@@ -98,7 +98,7 @@ caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted) {
   return promise;
 }
 
-caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& request) {
+caf::result<lite_topics_synced> take_sync(pointer self, const local_lite_sync& request) {
   auto& state = self->state;
   use_parent(self, request.topic);
   forget_popped(self, request.topic, request.queues);

@@ -9,8 +9,8 @@ namespace cafmq::consumers::lite {
 // Members of a lite group: each pops its own lite topics of the group's parent topic. They are
 // served like other pops; this is what they need in addition.
 
-caf::result<lite_topics_synced> take_sync(pointer self, const sync_lite_topics& request);
-caf::result<popped_lite> take_pop(pointer self, pop_lite& wanted);
+caf::result<lite_topics_synced> take_sync(pointer self, const local_lite_sync& request);
+caf::result<popped_lite> take_pop(pointer self, local_lite_pop& wanted);
 /// Expires subscriptions and backlogs. It is called every few seconds.
 void tend(pointer self);
 

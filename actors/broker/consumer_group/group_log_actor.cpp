@@ -33,9 +33,7 @@ void finish_waiter(pointer self, std::uint64_t number, const caf::error& why) {
 }
 
 auto request_confirmation(pointer self, confirm_metadata how = {}) {
-  return make_request(self,
-                      caf::actor_cast<metadata_history_handle>(self->state.parts.metadata_store),
-                      caf::infinite, how);
+  return make_request(self, self->state.parts.metadata_store, caf::infinite, how);
 }
 
 } // namespace

@@ -104,14 +104,14 @@ void bury_all(pointer self, const local_queue& queue, popped_state::one_queue& o
 
 // -- reading --------------------------------------------------------------------------------------
 
-pull_messages question(pointer self, const local_queue& queue,
-                       const popped_queue::read_range& wanted, const char* reader) {
+local_pull question(pointer self, const local_queue& queue, const popped_queue::read_range& wanted,
+                    const char* reader) {
   const auto& history = self->state.pops.queues.at(queue).content().history();
   return pull_for_pops(self->state, queue, history, reader, wanted.from, wanted.count);
 }
 
 /// For messages that nobody had yet. Pre: pops wait for them.
-void select_for_pops(popped_state& pops, pull_messages& pull) {
+void select_for_pops(popped_state& pops, local_pull& pull) {
   const auto& topic = topic_served(pops, pull.topic);
   assert(pops.waiting.contains(topic));
   const bool is_ordered = std::ranges::any_of(
@@ -120,13 +120,13 @@ void select_for_pops(popped_state& pops, pull_messages& pull) {
   pull.purpose = is_ordered ? pull_purpose::ordered_pop : pull_purpose::pop;
 }
 
-bool has_other_filter(popped_state& pops, const pull_messages& pull) {
+bool has_other_filter(popped_state& pops, const local_pull& pull) {
   return pops.filters[topic_served(pops, pull.topic)] != pull.filter;
 }
 
 /// Calls `use` with what was read, unless the queue was given up meanwhile.
 template <class Use>
-void read(pointer self, const local_queue& queue, const pull_messages& pull, Use use) {
+void read(pointer self, const local_queue& queue, const local_pull& pull, Use use) {
   const auto since = self->state.pops.queues.at(queue).number;
   const auto find = [=]() -> popped_state::one_queue* {
     const auto known = self->state.pops.queues.find(queue);
@@ -316,7 +316,7 @@ void serve_pops(pointer self, const topic_name& topic) {
     remind(self, topic);
 }
 
-caf::error check_new_pop(const consumer_group_state& state, const pop_messages& wanted) {
+caf::error check_new_pop(const consumer_group_state& state, const local_pop& wanted) {
   if (auto refused = check_pop(wanted)) return refused;
   if (wanted.order != pop_order::none && wanted.purpose == pop_purpose::take)
     if (auto refused = check_may_grant(state)) return refused;
@@ -356,7 +356,7 @@ void add_pop(pointer self, popped_state::waiting_pop pop) {
     serve_pops(self, topic);
 }
 
-caf::result<popped_messages> pop(pointer self, pop_messages& wanted) {
+caf::result<popped_messages> pop(pointer self, local_pop& wanted) {
   auto& pops = self->state.pops;
   if (auto refused = check_new_pop(self->state, wanted)) return refused;
   if (!pops.lite.topic.value.empty())
@@ -396,7 +396,7 @@ bool is_sound(const consumer_group_state& state, const pop_receipt& receipt) {
 }
 
 /// False: the receipt came too late.
-bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_popped& request) {
+bool settle_receipt(pointer self, const pop_receipt& receipt, const local_settlement& request) {
   if (!is_sound(self->state, receipt)) return false;
   // It was never popped here. Only a pop says whether the group begins at the end.
   if (const auto& state = self->state;
@@ -424,7 +424,7 @@ bool settle_receipt(pointer self, const pop_receipt& receipt, const settle_poppe
 
 } // namespace
 
-caf::result<popped_settled> settle_pops(pointer self, const settle_popped& request) {
+caf::result<popped_settled> settle_pops(pointer self, const local_settlement& request) {
   popped_settled result;
   std::set<topic_name> touched;
   std::int32_t at = 0;

@@ -10,8 +10,8 @@ namespace cafmq::consumers {
 /// give it back. The saved progress of the other kind of pops is dropped.
 popped_state::one_queue* open_popped(pointer self, const local_queue& queue, consume_from from,
                                      bool is_lite);
-/// Errors: as for `pop_messages`.
-caf::error check_new_pop(const consumer_group_state& state, const pop_messages& wanted);
+/// Errors: as for `local_pop`.
+caf::error check_new_pop(const consumer_group_state& state, const local_pop& wanted);
 /// Responds when there are messages for it, or its time is over.
 void add_pop(pointer self, popped_state::waiting_pop pop);
 /// Gives those who wait what there is, and reads more for the others.
@@ -19,8 +19,8 @@ void serve_pops(pointer self, const topic_name& topic);
 /// Its progress is to be saved.
 void note_change(pointer self, popped_state::one_queue& of);
 
-caf::result<popped_messages> pop(pointer self, pop_messages& wanted);
-caf::result<popped_settled> settle_pops(pointer self, const settle_popped& request);
+caf::result<popped_messages> pop(pointer self, local_pop& wanted);
+caf::result<popped_settled> settle_pops(pointer self, const local_settlement& request);
 caf::result<popped_settled> reclaim_pops(pointer self, const reclaim_popped& request);
 
 /// Queues may be free for those who wait.

@@ -86,7 +86,7 @@ bool lite_queue::has_room_for(std::size_t backlogs) const {
   return backlogs_.size() + backlogs <= backlogs_max;
 }
 
-void lite_queue::seek(const std::string& name, const sync_lite_topics& request,
+void lite_queue::seek(const std::string& name, const local_lite_sync& request,
                       const queue_bounds& bounds, wall_time_ms wall) {
   assert(request.start != lite_start::last);
   const auto known = backlogs_.try_emplace(name).first;

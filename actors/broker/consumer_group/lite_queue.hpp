@@ -13,8 +13,7 @@
 
 #include "actors/broker/consumer_group/delivery_queue.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/lite.hpp"
-#include "messages/replication.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 
@@ -57,7 +56,7 @@ public:
   void resume(std::string_view name);
   bool has_room_for(std::size_t backlogs) const;
   /// Pre: `request.start` is not `last`.
-  void seek(const std::string& name, const sync_lite_topics& request, const queue_bounds& bounds,
+  void seek(const std::string& name, const local_lite_sync& request, const queue_bounds& bounds,
             wall_time_ms wall);
 
   // -- reading ------------------------------------------------------------------------------------

@@ -9,7 +9,7 @@
 
 namespace cafmq {
 
-caf::error lite_subscriptions::check_room(const sync_lite_topics& request,
+caf::error lite_subscriptions::check_room(const local_lite_sync& request,
                                           const name_set& named) const {
   const auto refuse = [&](const std::string& limit) {
     return make_error(error_reason::lite_subscription_quota,
@@ -32,7 +32,7 @@ caf::error lite_subscriptions::check_room(const sync_lite_topics& request,
   return {};
 }
 
-caf::error lite_subscriptions::sync(const sync_lite_topics& request, time_point now) {
+caf::error lite_subscriptions::sync(const local_lite_sync& request, time_point now) {
   CAFMQ_EXPENSIVE_ASSERT(!check_lite_sync(request));
   const name_set named(request.names.begin(), request.names.end());
   if (auto refused = check_room(request, named)) return refused;
@@ -56,7 +56,7 @@ caf::error lite_subscriptions::sync(const sync_lite_topics& request, time_point 
   return {};
 }
 
-void lite_subscriptions::subscribe(const sync_lite_topics& request, const std::string& name) {
+void lite_subscriptions::subscribe(const local_lite_sync& request, const std::string& name) {
   auto& mine = members_.at(request.client);
   if (const auto* others = subscribers(name); others != nullptr && request.is_exclusive) {
     // A repeated set must not take back what another member has added since.

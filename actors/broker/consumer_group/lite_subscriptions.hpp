@@ -12,7 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "messages/lite.hpp"
+#include "messages/ids.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 
@@ -27,7 +28,7 @@ public:
   static constexpr std::chrono::seconds silence_max{120};
 
   /// Pre: `check_lite_sync` accepts it. Error: system_busy; nothing has changed then.
-  caf::error sync(const sync_lite_topics& request, time_point now);
+  caf::error sync(const local_lite_sync& request, time_point now);
 
   /// A pop is a sign of life. False: the member's proxy has another set than this table.
   bool hear(const client_id& client, std::uint64_t revision, time_point now);
@@ -51,8 +52,8 @@ private:
     time_point heard{};
   };
 
-  caf::error check_room(const sync_lite_topics& request, const name_set& named) const;
-  void subscribe(const sync_lite_topics& request, const std::string& name);
+  caf::error check_room(const local_lite_sync& request, const name_set& named) const;
+  void subscribe(const local_lite_sync& request, const std::string& name);
   void unsubscribe(const client_id& client, const std::string& name);
   void displace(const client_id& client, const std::string& name);
 

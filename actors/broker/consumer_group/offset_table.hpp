@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "actors/broker/shared/log_past.hpp"
-#include "messages/groups.hpp"
+#include "messages/queue_position.hpp"
 
 namespace cafmq {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "actors/rules/group_member.hpp"
+#include "messages/group_progress.hpp"
 #include "messages/message.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 

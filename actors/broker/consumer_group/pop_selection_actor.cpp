@@ -31,7 +31,7 @@ popped_messages only_count(std::ptrdiff_t count) {
 }
 
 /// In turn, or the highest priority first.
-open_queues in_order(popped_state& pops, const pop_messages& wanted) {
+open_queues in_order(popped_state& pops, const local_pop& wanted) {
   auto queues = queues_in(pops, wanted.topic);
   if (wanted.queue.value >= 0)
     std::erase_if(queues, [&](const auto& one) { return one.first->id != wanted.queue; });
@@ -120,7 +120,7 @@ bool are_alike(popped_state& pops, const popped_state::waiting_pop& one,
 }
 
 std::optional<popped_messages> answer_without_reading(const consumer_group_state& state,
-                                                      const pop_messages& wanted) {
+                                                      const local_pop& wanted) {
   if (wanted.purpose == pop_purpose::take) return std::nullopt;
   if (wanted.purpose == pop_purpose::count_others) {
     const auto waiting = state.pops.waiting.find(wanted.topic);

@@ -25,7 +25,7 @@ bool are_alike(popped_state& pops, const popped_state::waiting_pop& one,
 
 /// For requests that take no messages. A look does not decide where a new group starts.
 std::optional<popped_messages> answer_without_reading(const consumer_group_state& state,
-                                                      const pop_messages& wanted);
+                                                      const local_pop& wanted);
 
 /// Responds to those for which there are messages, the oldest first, and removes them.
 void answer_waiting(pointer self, std::deque<popped_state::waiting_pop>& waiting);

@@ -9,6 +9,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::consumers {
 
@@ -62,7 +63,8 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
   return_request.records = dead.records;
   return_request.failures = delivery - 1; // this delivery is ours
   return_request.delay_level = -1;
-  settle_popped done{return_request.group, {{queue, dead.history, dead.since, offset, delivery}}};
+  local_settlement done{
+    {return_request.group, {{queue, dead.history, dead.since, offset, delivery}}}};
   if (is_lite)
     done.lite_parent = is_retry_topic(queue.topic) ? self->state.pops.lite.topic : queue.topic;
   make_request(self, self->state.parts.host, caf::infinite, std::move(return_request))
@@ -78,23 +80,24 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
           });
 }
 
-pull_messages pull_for_pops(const consumer_group_state& state, const local_queue& queue,
-                            const queue_history& history, const char* reader, queue_offset from,
-                            std::int32_t count) {
-  return {.group = state.parts.group,
-          .client = {reader},
-          .topic = queue.topic,
-          .queue = queue.id,
-          .from = from,
-          .count_max = count,
-          .filter = {},
-          .history = history.log_epoch != 0 ? history : state.machine.offsets().find(queue).history,
-          .purpose = pull_purpose::other};
+local_pull pull_for_pops(const consumer_group_state& state, const local_queue& queue,
+                         const queue_history& history, const char* reader, queue_offset from,
+                         std::int32_t count) {
+  return {
+    {.group = state.parts.group,
+     .client = {reader},
+     .topic = queue.topic,
+     .queue = queue.id,
+     .from = from,
+     .count_max = count,
+     .filter = {},
+     .history = history.log_epoch != 0 ? history : state.machine.offsets().find(queue).history},
+    pull_purpose::other};
 }
 
-void read_for_pops(pointer self, pull_messages pull, const on_read& done,
+void read_for_pops(pointer self, local_pull pull, const on_read& done,
                    const std::function<void(const caf::error&)>& failed) {
-  const auto broker = caf::actor_cast<read_host_handle>(self->state.parts.host);
+  const auto broker = self->state.parts.host;
   const std::pair key{local_queue{pull.topic, pull.queue}, pull.purpose};
   if (const auto known = self->state.grants.find(key);
       known != self->state.grants.end() && known->second->lease.is_valid())

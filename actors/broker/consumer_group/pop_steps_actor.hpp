@@ -28,13 +28,13 @@ void store_dead_letter(pointer self, const local_queue& queue, const popped_mess
                        bool is_lite);
 
 /// A read of the group for its pops. `history`: of the open queue, which may not know it yet.
-pull_messages pull_for_pops(const consumer_group_state& state, const local_queue& queue,
-                            const queue_history& history, const char* reader, queue_offset from,
-                            std::int32_t count);
+local_pull pull_for_pops(const consumer_group_state& state, const local_queue& queue,
+                         const queue_history& history, const char* reader, queue_offset from,
+                         std::int32_t count);
 
 /// Reads from the queue's actor, by the policy that the broker has granted. It calls `done` or
 /// `failed` later, never at once.
-void read_for_pops(pointer self, pull_messages pull, const on_read& done,
+void read_for_pops(pointer self, local_pull pull, const on_read& done,
                    const std::function<void(const caf::error&)>& failed);
 
 /// These waiting pops get an empty response.

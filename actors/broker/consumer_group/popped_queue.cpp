@@ -81,8 +81,8 @@ bool popped_queue::has_run(std::int32_t count_max, bool is_at_end) const {
          || std::ssize(again_) + std::ssize(unused_.messages()) >= count_max;
 }
 
-/// The progress can end here, with the buffered messages before it as open ones. Earlier releases
-/// know only that form. nullopt: they are too many.
+/// The progress can end here, with the buffered messages before it as open ones.
+/// nullopt: they are too many.
 std::optional<queue_offset> popped_queue::end_without_backlogs() const {
   const auto& buffered = unused_.messages();
   if (unused_.backlog_count() > 0) return std::nullopt;

@@ -15,20 +15,19 @@ constexpr std::int64_t revisions_per_ms = 1'000;
 /// A replaced process that is silent for this long is taken to be frozen.
 constexpr std::chrono::milliseconds replaced_response_limit{500};
 
-bool is_reset_mark(const queue_owner& one) { return one.client.value.empty(); }
-
 } // namespace
 
 progress_machine::progress_machine(const broker_config& config, group_name group, queue_facts facts,
                                    const std::vector<queue_position>& offsets,
-                                   std::vector<queue_owner> owners, time_point now)
+                                   const std::vector<queue_owner>& owners,
+                                   const std::vector<queue_reset>& resets, time_point now)
     : group_(std::move(group)), broker_{config.broker_name},
       lock_time_(config.rebalance_lock_max_live_time), facts_(std::move(facts)),
       membership_(config),
       owners_({config.queue_release_timeout, lock_time_}, facts_.clock() * revisions_per_ms),
-      offsets_(offsets, facts_.past), saved_owners_(owners) {
-  resets_.restore(owners);
-  if (std::erase_if(owners, is_reset_mark) > 0) inherited_resets_at_ = facts_.clock();
+      offsets_(offsets, facts_.past), saved_owners_{group_, owners, resets} {
+  resets_.restore(owners, resets);
+  if (!resets.empty()) inherited_resets_at_ = facts_.clock();
   carried_ = carried_positions{group_, facts_, owners};
   if (owners.empty()) return;
   inherited_owners_at_ = facts_.clock();
@@ -145,8 +144,8 @@ std::vector<group_member> progress_machine::expire_members(time_point now) {
     silent.push_back({client, senders.at(client)});
   remove(silent, ownership_table::farewell::silent, now);
   // Saved locks expire, too. Otherwise each new master would wait for their owners.
-  effects_.needs_save |=
-    membership_.members().empty() && std::ranges::any_of(saved_owners_, &queue_owner::is_locked);
+  effects_.needs_save |= membership_.members().empty()
+                         && std::ranges::any_of(saved_owners_.owners, &queue_owner::is_locked);
   effects_.needs_save |= resets_.expire(facts_.bounds);
   return silent;
 }
@@ -193,8 +192,7 @@ std::vector<queue_owner> progress_machine::owners_to_save(time_point now) {
   // When all members are lost at once, it is more likely that this broker is cut off: they go on
   // elsewhere, with the queues that they had.
   if (!has_members && deserted_at_) {
-    auto kept = saved_owners_;
-    std::erase_if(kept, is_reset_mark);
+    auto kept = saved_owners_.owners;
     if (now >= *deserted_at_ + lock_time_)
       for (auto& one : kept)
         one.is_locked = owners_.is_locked(one.queue);
@@ -208,27 +206,19 @@ std::vector<queue_owner> progress_machine::owners_to_save(time_point now) {
   return result;
 }
 
-std::optional<std::vector<queue_owner>> progress_machine::take_changed_owners(time_point now) {
+std::optional<save_owners> progress_machine::take_changed_owners(time_point now) {
   auto all = owners_to_save(now);
   // O3: a lock from before counts until it is renewed or expires, whoever has the queue now.
   const auto former_locks = former_.locks(now);
   std::erase_if(all, [&](const queue_owner& one) { return former_locks.contains(one.queue); });
   for (const auto& [queue, client] : former_locks)
     all.push_back({queue, client, true});
-  const auto marks = resets_.marks(all);
-  all.insert(all.end(), marks.begin(), marks.end());
-  // A mark comes first, so that earlier releases take the real owner behind it.
-  std::stable_sort(all.begin(), all.end(), [](const auto& x, const auto& y) {
-    return x.queue != y.queue ? x.queue < y.queue : is_reset_mark(x) && !is_reset_mark(y);
-  });
+  std::ranges::stable_sort(all, {}, &queue_owner::queue);
   // O3: the log never gets two owners of a queue.
-  CAFMQ_EXPENSIVE_ASSERT(
-    std::ranges::adjacent_find(
-      all, [](const auto& x, const auto& y) { return x.queue == y.queue && !is_reset_mark(x); })
-    == all.end());
-  if (!std::exchange(has_dropped_owners_, false) && all == saved_owners_) return std::nullopt;
-  saved_owners_ = all;
-  return all;
+  CAFMQ_EXPENSIVE_ASSERT(std::ranges::adjacent_find(all, {}, &queue_owner::queue) == all.end());
+  save_owners current{group_, all, resets_.to_save(all)};
+  if (!std::exchange(has_dropped_owners_, false) && current == saved_owners_) return std::nullopt;
+  return saved_owners_ = std::move(current);
 }
 
 void progress_machine::confirm_grants(grant_number number) {

@@ -18,6 +18,7 @@
 #include "actors/broker/consumer_group/ownership_table.hpp"
 #include "actors/broker/consumer_group/queue_facts.hpp"
 #include "actors/broker/consumer_group/reset_table.hpp"
+#include "messages/controlling.hpp"
 
 namespace cafmq {
 
@@ -61,7 +62,8 @@ public:
 
   progress_machine() = default;
   progress_machine(const broker_config& config, group_name group, queue_facts facts,
-                   const std::vector<queue_position>& offsets, std::vector<queue_owner> owners,
+                   const std::vector<queue_position>& offsets,
+                   const std::vector<queue_owner>& owners, const std::vector<queue_reset>& resets,
                    time_point now);
 
   progress_effects take_effects() { return std::exchange(effects_, {}); }
@@ -101,7 +103,7 @@ public:
   std::vector<queue_position> take_changed_offsets() { return offsets_.take_changes(); }
   std::vector<skipped_range> take_skipped() { return std::exchange(skipped_, {}); }
   /// All owners and `reset_table::marks`, if they have changed.
-  std::optional<std::vector<queue_owner>> take_changed_owners(time_point now);
+  std::optional<save_owners> take_changed_owners(time_point now);
   grant_number last_grant() const { return last_grant_; }
   /// The log has the changes that were taken when `last_grant` was `number`.
   void confirm_grants(grant_number number);
@@ -207,8 +209,8 @@ private:
   reset_table resets_;
   std::optional<wall_time_ms> inherited_resets_at_;
 
-  std::vector<queue_owner> saved_owners_; ///< sorted by queue
-  bool has_dropped_owners_ = false;       ///< since they were saved
+  save_owners saved_owners_;        ///< sorted by queue
+  bool has_dropped_owners_ = false; ///< since they were saved
   std::vector<skipped_range> skipped_;
   std::map<local_queue, grant_number> new_locks_;  ///< not confirmed yet
   std::map<local_queue, grant_number> new_starts_; ///< likewise

@@ -270,8 +270,11 @@ bool progress_machine::forget(const topic_name& topic, time_point now) {
   effects_.needs_rebalance = true;
   former_.forget(topic);
   carried_.forget(topic);
-  const auto is_void = [&](const auto& one) { return one.queue.topic == topic && !one.is_locked; };
-  has_dropped_owners_ |= std::erase_if(saved_owners_, is_void) > 0;
+  const auto is_in_topic = [&](const auto& one) { return one.queue.topic == topic; };
+  const auto is_void = [&](const queue_owner& one) { return is_in_topic(one) && !one.is_locked; };
+  has_dropped_owners_ |=
+    std::erase_if(saved_owners_.owners, is_void) + std::erase_if(saved_owners_.resets, is_in_topic)
+    > 0;
   std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });
   std::erase_if(last_committers_, [&](const auto& one) { return one.first.topic == topic; });
   return offsets_.forget(topic);

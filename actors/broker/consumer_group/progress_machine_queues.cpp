@@ -176,9 +176,9 @@ bool progress_machine::lock(const group_member& sender, const std::vector<local_
     if (chooses) claim_exclusive(who, queue, now);
     if (!owners_.lock(who, queue)) continue;
     former_.end_lock(queue, who.client);
-    const auto [first, last] =
-      std::equal_range(saved_owners_.begin(), saved_owners_.end(), queue_owner{queue, {}},
-                       [](const auto& x, const auto& y) { return x.queue < y.queue; });
+    const auto [first, last] = std::equal_range(
+      saved_owners_.owners.begin(), saved_owners_.owners.end(), queue_owner{queue, {}},
+      [](const auto& x, const auto& y) { return x.queue < y.queue; });
     if (std::find(first, last, queue_owner{queue, who.client, true}) == last)
       new_locks_.insert_or_assign(queue, ++last_grant_);
     waits = waits || new_locks_.contains(queue);

@@ -6,7 +6,7 @@
 
 #include "actors/support/rate_meter.hpp"
 #include "messages/admin.hpp"
-#include "messages/groups.hpp"
+#include "messages/message.hpp"
 
 namespace cafmq {
 

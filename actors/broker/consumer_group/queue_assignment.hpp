@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "actors/rules/queue_allocation.hpp"
+#include "messages/group_settings.hpp"
 
 namespace cafmq {
 

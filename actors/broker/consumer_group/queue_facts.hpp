@@ -7,7 +7,7 @@
 #include "actors/broker/shared/cut_table.hpp"
 #include "actors/broker/shared/log_past.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/consuming.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 

@@ -93,37 +93,33 @@ bool reset_table::hear(const client_id& client) {
          && std::exchange(known->second.heard, last_generation_) != last_generation_;
 }
 
-std::vector<queue_owner> reset_table::marks(const std::vector<queue_owner>& owners) const {
+std::vector<queue_reset> reset_table::to_save(const std::vector<queue_owner>& owners) const {
   auto known_to_all = last_generation_;
   for (const auto& one : owners) {
     const auto known = clients_.find(one.client);
     known_to_all = known == clients_.end() ? 0 : std::min(known_to_all, known->second.heard);
   }
-  std::vector<queue_owner> result;
-  for (const auto& [queue, reset] : queues_) {
-    const std::size_t count = reset.was_owned && reset.current <= known_to_all ? 2 : 1;
-    result.insert(result.end(), count, queue_owner{queue, {}});
-  }
+  std::vector<queue_reset> result;
+  result.reserve(queues_.size());
+  for (const auto& [queue, reset] : queues_)
+    result.push_back({queue, reset.was_owned && reset.current <= known_to_all});
   return result;
 }
 
-void reset_table::restore(const std::vector<queue_owner>& saved) {
-  std::map<local_queue, int> counts;
-  for (const auto& one : saved)
-    if (one.client.value.empty()) ++counts[one.queue];
-  for (const auto& [queue, count] : counts) {
-    if (count == 1) continue;
+void reset_table::restore(const std::vector<queue_owner>& owners,
+                          const std::vector<queue_reset>& resets) {
+  for (const auto& [queue, is_known] : resets) {
+    if (!is_known) continue;
     raise_generation(queue);
     queues_.at(queue).was_owned = true;
   }
-  for (const auto& one : saved) {
-    if (one.client.value.empty()) continue;
+  for (const auto& one : owners) {
     track(one.client);
     clients_.at(one.client) = {last_generation_, last_generation_};
     acquire(one.client, one.queue);
   }
-  for (const auto& [queue, count] : counts)
-    if (count == 1) raise_generation(queue);
+  for (const auto& [queue, is_known] : resets)
+    if (!is_known) raise_generation(queue);
 }
 
 bool reset_table::expire(const std::function<queue_bounds(const local_queue&)>& bounds) {

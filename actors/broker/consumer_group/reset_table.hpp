@@ -8,9 +8,8 @@
 #include <set>
 #include <vector>
 
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 
@@ -57,12 +56,9 @@ public:
   bool hear(const client_id& client);
 
   // -- the log -----------------------------------------------------------------------------------
-  /// The entries to save with `owners`. A mark has no client, and says that the queue was reset. A
-  /// second one says that all of `owners` know that, so the next master moves only other clients.
-  /// Release 1.3 reads two as one, and moves all.
-  std::vector<queue_owner> marks(const std::vector<queue_owner>& owners) const;
-  /// From saved owners and marks.
-  void restore(const std::vector<queue_owner>& saved);
+  /// To save with `owners`, sorted by queue.
+  std::vector<queue_reset> to_save(const std::vector<queue_owner>& owners) const;
+  void restore(const std::vector<queue_owner>& owners, const std::vector<queue_reset>& resets);
   /// Forgets the resets of queues whose messages of that time have all expired, so that an old
   /// position can neither skip nor repeat any. Call it regularly. True: there were some.
   bool expire(const std::function<queue_bounds(const local_queue&)>& bounds);

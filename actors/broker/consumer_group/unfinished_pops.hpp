@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "actors/rules/published_queue.hpp"
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
 
 namespace cafmq {
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
 
 namespace cafmq {
 

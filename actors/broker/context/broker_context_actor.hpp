@@ -8,14 +8,18 @@
 #include <map>
 #include <vector>
 
-#include "actors/broker/context/whole_handles.hpp"
+#include "actors/broker/protocol/group_handles.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/shared/group_map.hpp"
 #include "actors/broker/shared/topic_map.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles/broker.hpp"
 #include "messages/handles/groups.hpp"
+#include "messages/queue_position.hpp"
+#include "messages/replication_status.hpp"
 
 namespace cafmq {
 
@@ -56,8 +60,8 @@ public:
   virtual broker_duty duty() const = 0;
   /// Error: is_slave, where the broker does not do this now.
   virtual caf::error check_role(service wanted) const = 0;
-  virtual broker_handle handle() const = 0;
-  virtual whole_metadata_handle metadata_store() const = 0;
+  virtual local_broker_handle handle() const = 0;
+  virtual metadata_store_handle metadata_store() const = 0;
   /// For a change of topics, groups or settings: waits until the replicas have it.
   virtual void confirm_definitions(const confirmation& then) const = 0;
   virtual const topic_map& topics() const = 0;
@@ -136,10 +140,7 @@ public:
     };
   }
   /// Of the message that the broker is handling.
-  caf::actor_addr sender() const {
-    const auto& from = actor_->current_sender();
-    return from ? from->address() : caf::actor_addr{};
-  }
+  caf::actor_addr sender() const { return sender_address(actor_); }
   /// Logs the change that the current request asks for.
   void audit(const std::string& action) const {
     audit::native_change(actor_->system(), actor_->current_sender(), action);

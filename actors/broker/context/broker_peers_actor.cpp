@@ -6,6 +6,7 @@
 #include "messages/admin/cluster_info.hpp"
 #include "messages/errors.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq {
 
@@ -20,8 +21,8 @@ void broker_peers::link_to(const std::string& address, const on_link& then) {
   dials_[address].push_back(then);
   if (dials_[address].size() > 1) return;
   const auto finish = [=, this](const caf::expected<broker_link>& link) {
-    // A broker of an earlier release is dialed again, because it may have been upgraded.
-    if (link && link->capabilities.has(capability::queue_layouts)) {
+    // Apache's broker is dialed again, because a migration may have replaced it.
+    if (link && link->is_native) {
       links_[address] = *link;
       broker_.actor()->monitor(link->handle);
     }
@@ -38,11 +39,10 @@ void broker_peers::link_to(const std::string& address, const on_link& then) {
 }
 
 template <class Reply, class Request>
-void broker_peers::ask_peer(const broker_name& broker, capability needed, const Request& request,
+void broker_peers::ask_peer(const broker_name& broker, const Request& request,
                             const std::function<void(const caf::expected<Reply>&)>& then) {
   const auto ask = [=, this](const broker_handle& to, const std::string& address) {
-    make_request(broker_.actor(), caf::actor_cast<whole_broker_handle>(to), peer_request_limit,
-                 request)
+    make_request(broker_.actor(), to, peer_request_limit, request)
       .then([=](const Reply& reply) { then(reply); },
             [=, this](const caf::error& why) {
               if (why.category() != error_category) links_.erase(address);
@@ -59,7 +59,6 @@ void broker_peers::ask_peer(const broker_name& broker, capability needed, const 
   const auto address = replica->second;
   link_to(address, [=](const caf::expected<broker_link>& link) {
     if (!link) return then(link.error());
-    if (!link->capabilities.has(needed)) return then(make_error(errc::not_supported));
     ask(link->handle, address);
   });
 }
@@ -101,11 +100,10 @@ void broker_peers::ask_for_layouts(const std::set<broker_name>& brokers, const g
   const auto reports = std::make_shared<layout_reports>();
   const countdown open{brokers.size(), [=](const caf::error&) { then(*reports); }};
   for (const auto& broker : brokers)
-    ask_peer<layout_report>(broker, capability::queue_layouts, request,
-                            [=](const caf::expected<layout_report>& report) {
-                              reports->emplace(broker, report);
-                              open.finish();
-                            });
+    ask_peer<layout_report>(broker, request, [=](const caf::expected<layout_report>& report) {
+      reports->emplace(broker, report);
+      open.finish();
+    });
 }
 
 void broker_peers::ask_for_demands(
@@ -118,7 +116,7 @@ void broker_peers::ask_for_demands(
       if (one.broker.value == broker_.config().broker_name)
         open.finish();
       else
-        ask_peer<group_demand>(one.broker, capability::group_flow, get_group_demand{group},
+        ask_peer<group_demand>(one.broker, get_group_demand{group},
                                [=](const caf::expected<group_demand>& demand) {
                                  if (demand) demands->push_back(demand->per_second);
                                  open.finish();

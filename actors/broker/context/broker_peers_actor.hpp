@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "actors/broker/context/broker_context_actor.hpp"
-#include "messages/client.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 #include "messages/handles/name_server.hpp"
 #include "messages/ordering.hpp"
 
@@ -47,7 +49,7 @@ private:
   void link_to(const std::string& address, const on_link& then);
   /// The master, or for a group the replica that serves it.
   template <class Reply, class Request>
-  void ask_peer(const broker_name& broker, capability needed, const Request& request,
+  void ask_peer(const broker_name& broker, const Request& request,
                 const std::function<void(const caf::expected<Reply>&)>& then);
 
   const broker_context& broker_;

@@ -8,8 +8,8 @@
 
 #include "actors/support/request_actor.hpp"
 #include "messages/admin/cluster_info.hpp"
-#include "messages/client.hpp"
-#include "messages/message_list.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 

@@ -10,9 +10,9 @@ namespace {
 
 struct granted_read {
   caf::scheduled_actor* self = nullptr;
-  read_host_handle broker;
+  local_broker_handle broker;
   grant_pointer grant;
-  pull_messages pull;
+  local_pull pull;
   on_read done;
   pulled_messages found{};
   bool is_cut = false;
@@ -44,8 +44,8 @@ void pass_barriers(const std::shared_ptr<granted_read>& read, std::size_t first)
 
 } // namespace
 
-void read_with_grant(caf::scheduled_actor* self, const read_host_handle& broker,
-                     const grant_pointer& grant, pull_messages pull, on_read done,
+void read_with_grant(caf::scheduled_actor* self, const local_broker_handle& broker,
+                     const grant_pointer& grant, local_pull pull, on_read done,
                      std::function<void(const caf::error&)> failed) {
   apply_policy(grant->policy, pull);
   const auto read = std::make_shared<granted_read>(

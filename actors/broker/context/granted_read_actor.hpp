@@ -2,6 +2,7 @@
 
 #include <functional>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 
 namespace caf {
@@ -19,8 +20,8 @@ using on_read = std::function<void(pulled_messages&, read_end)>;
 
 /// Reads from the queue of the grant, and passes the barriers within the response. `self` is the
 /// running actor. It calls `done` at once if the grant is held.
-void read_with_grant(caf::scheduled_actor* self, const read_host_handle& broker,
-                     const grant_pointer& grant, pull_messages pull, on_read done,
+void read_with_grant(caf::scheduled_actor* self, const local_broker_handle& broker,
+                     const grant_pointer& grant, local_pull pull, on_read done,
                      std::function<void(const caf::error&)> failed);
 
 } // namespace cafmq

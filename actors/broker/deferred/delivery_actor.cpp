@@ -9,6 +9,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/delay.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::delivering {
 
@@ -22,7 +23,7 @@ bool is_final(const caf::error& why) {
   return code == errc::message_illegal || code == errc::invalid_parameter;
 }
 
-void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
+void deliver_one(caf::event_based_actor* self, const local_broker_handle& broker,
                  const deliver_due& due, log_position waited_at,
                  const std::function<void()>& then) {
   make_request(self, broker, caf::infinite, due)
@@ -44,7 +45,7 @@ void deliver_one(caf::event_based_actor* self, const delay_host_handle& broker,
 
 } // namespace
 
-void deliver(caf::event_based_actor* self, const delay_host_handle& broker, message_type type,
+void deliver(caf::event_based_actor* self, const local_broker_handle& broker, message_type type,
              std::vector<due_batch> batches, const std::function<void()>& then) {
   const auto open = std::make_shared<std::size_t>(batches.size() + 1);
   const auto end_one = [=] {
@@ -66,7 +67,7 @@ void deliver(caf::event_based_actor* self, const delay_host_handle& broker, mess
   end_one();
 }
 
-void deliver_again(caf::event_based_actor* self, const delay_host_handle& broker,
+void deliver_again(caf::event_based_actor* self, const local_broker_handle& broker,
                    const refused_delivery& refused, const topic_deletions& deletions) {
   if (deletions.covers(refused.due.batch.topic.value, refused.waited_at)) return refused.then();
   deliver_one(self, broker, refused.due, refused.waited_at, refused.then);

@@ -15,7 +15,7 @@ struct due_batch {
   std::int32_t count = 0;
   std::vector<std::uint8_t> drafts;
   bool may_be_there = false; ///< delivered already, before this broker led
-  log_position not_before{}; ///< as in `send_batch`
+  log_position not_before{}; ///< as in `local_send`
   bool moves = false;        ///< as in `deliver_due`
   log_position waited_at{};  ///< of its first message
 };

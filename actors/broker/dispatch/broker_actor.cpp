@@ -14,12 +14,12 @@
 #include "actors/broker/dispatch/broker_settings_actor.hpp"
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/client_software.hpp"
-#include "actors/rules/proxy_drain_request.hpp"
 #include "actors/support/behavior_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/server_messages.hpp"
-#include "messages/signature_check.hpp"
+#include "messages/admin/users.hpp"
+#include "messages/user_exchange.hpp"
+#include "messages/wire/all_messages.hpp"
 
 namespace cafmq {
 
@@ -112,8 +112,18 @@ caf::result<layout_report> report_layout(pointer self, const get_layout& request
   return self->state.layouts->report(request);
 }
 
-caf::result<message_recalled> take_topic_recall(pointer self, const recall_in_topic& request) {
-  return take_recall(self, {request.unique_key, request.topic, request.due});
+/// Gives a request from another process, or from a session, the defaults of its local form.
+template <class Wire, class Reply, class Local>
+auto with_defaults(pointer self, service wanted, caf::result<Reply> (*take)(pointer, Local&)) {
+  return [handler = while_serving(self, wanted, take)](Wire& request) {
+    Local local{std::move(request)};
+    return handler(local);
+  };
+}
+
+caf::result<popped_lite> take_lite_request(pointer self, pop_lite& request) {
+  local_lite_pop local{{std::move(request.pop)}, request.revision};
+  return take_lite_pop(self, local);
 }
 
 /// What other members of this name ask of the log.
@@ -136,19 +146,8 @@ caf::result<metadata_copy> serve_metadata(pointer self, const copy_metadata& req
   return self->delegate(self->state.parts.metadata_store, request);
 }
 
-caf::result<access_answer> take_access(pointer self, access_request& request) {
-  if (request.code == tunnel_probe_code || request.code == announce_client_code
-      || request.code == query_software_code || request.code == drain_proxy_code)
-    return pass_to_tunnel_host(self, request);
-  // The standby's name servers have only learners to check a user.
-  if (request.code == check_signature_code && self->state.parts.counters->is_learner)
-    return ask_for_access(self, request);
-  if (auto refused = check_duty(self->state, service::looking_up)) return refused;
-  return ask_for_access(self, request);
-}
-
 caf::result<retention_done> pass_to_log(pointer self, const run_retention& request) {
-  return self->delegate(log_of(self->state), request);
+  return self->delegate(self->state.parts.commit_log, request);
 }
 
 template <class... Handlers>
@@ -171,23 +170,30 @@ inbox::behavior_type join_behaviors(Parts... parts) {
 
 auto message_behavior(pointer self) {
   return behavior_of(
-    [=](send_batch& batch) { return take_send(self, batch); },
-    [=](send_oneway& oneway) { take_oneway(self, oneway); },
+    [=](local_send& batch) { return take_send(self, batch); },
+    [=](send_batch& batch) {
+      local_send local{std::move(batch)};
+      return take_send(self, local);
+    },
+    with_defaults<pull_messages>(self, service::reading, take_pull),
+    with_defaults<pop_messages>(self, service::groups, take_pop),
+    [=](send_oneway& oneway) {
+      local_oneway local{{std::move(oneway.batch)}};
+      take_oneway(self, local);
+    },
     while_serving(self, service::reading, take_pull),
     while_serving(self, service::groups, take_pop),
+    with_defaults<return_messages>(self, service::writing, take_return),
     while_serving(self, service::writing, take_return),
     while_serving(self, service::reading, ask_bounds),
     while_serving(self, service::reading, ask_offset),
-    while_serving(self, service::groups, take_lite_sync),
-    while_serving(self, service::groups, take_lite_pop),
+    with_defaults<sync_lite_topics>(self, service::groups, take_lite_sync),
+    while_serving(self, service::groups, take_lite_request),
     while_serving(self, service::storing, take_due),
+    with_defaults<end_transactions>(self, service::writing, take_endings),
     while_serving(self, service::writing, take_endings),
     while_serving(self, service::reading, grant_read),
-    [=](const check_barrier& request) { return self->state.layouts->check(request); },
-    [=](send_ordered& request) {
-      request.batch.layout = request.layout;
-      return take_send(self, request.batch);
-    });
+    [=](const check_barrier& request) { return self->state.layouts->check(request); });
 }
 
 auto control_behavior(pointer self) {
@@ -200,7 +206,6 @@ auto control_behavior(pointer self) {
                      [=](const get_broker_status& query) { return status(self, query); },
                      [=](const get_traffic& request) { return list_traffic(self, request); },
                      [=](const get_settings&) { return settings_in_force(self->state); },
-                     [=](access_request& request) { return take_access(self, request); },
                      [=](const get_recent_traffic& request) { return traffic_of(self, request); },
                      [=](const run_retention& request) { return pass_to_log(self, request); },
                      [=](const change_settings& wanted) { return take_settings(self, wanted); },
@@ -209,8 +214,6 @@ auto control_behavior(pointer self) {
                      while_serving(self, service::writing, adopt_from_drained),
                      [=](drain_progressed& event) { take_progress_of_drain(self, event); },
                      [=](prepare_stop) { return count_owed(self); },
-                     [=](const open_tunnel& request) { return pass_to_tunnel_host(self, request); },
-                     [=](accept_tunnels) { adopt_tunnel_host(self); },
                      [=](tick) { take_tick(self); });
 }
 
@@ -229,9 +232,8 @@ auto cluster_behavior(pointer self) {
     [=](const take_metadata& request) { return take_copy(self, request); },
     [=](metadata_learned& learned) { learn(self, std::move(learned)); },
     [=](const follow_metadata_log& request) { return take_copy(self, request); },
-    [=](const retention_applied& done) { self->send(metadata_of(self->state), done); },
+    [=](const retention_applied& done) { self->send(self->state.parts.metadata_store, done); },
     [=](const get_definitions& request) { return definitions_of(self, request); },
-    while_serving(self, service::writing, take_topic_recall),
     while_serving(self, service::groups, report_layout),
     [](const posted_task& task) { task.run(); },
     [=](const get_group_demand& request) { return demand_of(self->state, request.group); },
@@ -240,7 +242,7 @@ auto cluster_behavior(pointer self) {
     [=](const layout_reminder& due) { self->state.layouts->take_reminder(due); },
     [=](const describe_election& query) { return own_election(self->state, query); },
     [=](const describe_log& request) -> caf::result<log_description> {
-      return self->delegate(metadata_of(self->state), request);
+      return self->delegate(self->state.parts.metadata_store, request);
     });
 }
 
@@ -250,11 +252,11 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
   const auto& broker = self->state;
   auto& groups = *broker.groups;
   // A message is compared with one handler after the other, so the frequent ones come first.
-  return join_behaviors(message_behavior(self), groups.consumers().behavior(),
-                        cluster_behavior(self), groups.producers().behavior(),
-                        control_behavior(self), groups.catalog().behavior(),
-                        groups.reports().behavior(), broker.topics->behavior(),
-                        broker.registration->behavior(), broker.registration->watches().behavior());
+  return join_behaviors(
+    message_behavior(self), groups.consumers().behavior(), cluster_behavior(self),
+    groups.producers().behavior(), control_behavior(self), broker.clients->behavior(),
+    groups.catalog().behavior(), groups.reports().behavior(), broker.topics->behavior(),
+    broker.registration->behavior(), broker.registration->watches().behavior());
 }
 
 } // namespace
@@ -277,7 +279,8 @@ void front_door::stop(pointer self, caf::error why) {
   self->quit(std::move(why));
 }
 
-broker_handle spawn_broker(caf::actor_system& system, broker_config config, broker_parts parts) {
+local_broker_handle spawn_broker(caf::actor_system& system, broker_config config,
+                                 broker_parts parts) {
   auto* home = parts.home;
   return spawn_in(home, system, broker_actor, std::move(config), std::move(parts));
 }

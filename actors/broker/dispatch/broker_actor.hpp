@@ -9,17 +9,20 @@
 #include <vector>
 
 #include "actors/broker/protocol/lag_messages.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/protocol/operation_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/admin/settings.hpp"
-#include "messages/client.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles/replication.hpp"
+#include "messages/connector.hpp"
+#include "messages/handles/users.hpp"
 #include "messages/sites.hpp"
 
 namespace caf {
@@ -50,7 +53,8 @@ struct broker_parts {
 
   /// Makes the keeper of the broker's duty, which says what the broker does from then on; it is the
   /// broker's. Null: the broker is a master without slaves, from the start.
-  std::function<duty_keeper_handle(caf::actor_system&, const duty_host_handle&)> make_duty_keeper;
+  std::function<duty_keeper_handle(caf::actor_system&, const local_broker_handle&)>
+    make_duty_keeper;
 
   /// The queues that the store has, also of topics that are not known here (yet): a slave may have
   /// a topic's messages before it hears of the topic. Null: none.
@@ -84,23 +88,24 @@ struct broker_parts {
                                      wall_time_ms topic_created)>
     make_queue;
   std::function<consumer_group_handle(caf::actor_system&, group_progress stored,
-                                      group_host_handle host)>
+                                      local_broker_handle host)>
     make_consumer_group;
   std::function<group_reader_handle(caf::actor_system&, caf::execution_unit* home,
-                                    const group_name&, const read_host_handle&)>
+                                    const group_name&, const local_broker_handle&)>
     make_group_reader;
-  std::function<lag_monitor_handle(caf::actor_system&, const lag_host_handle&)> make_lag_monitor;
+  std::function<lag_monitor_handle(caf::actor_system&, const local_broker_handle&)>
+    make_lag_monitor;
   std::function<producer_group_handle(caf::actor_system&, const group_name&)> make_producer_group;
   /// Called when the broker becomes a master: those that deliver delayed messages. The last one has
   /// the timers.
   std::vector<
-    std::function<caf::actor(caf::actor_system&, const delay_host_handle&, delivery_mode)>>
+    std::function<caf::actor(caf::actor_system&, const local_broker_handle&, delivery_mode)>>
     make_delays;
   /// Likewise: who ends transactions. Null: nobody does.
-  std::function<transaction_desk_handle(caf::actor_system&, const transaction_host_handle&)>
+  std::function<transaction_desk_handle(caf::actor_system&, const local_broker_handle&)>
     make_transactions;
   /// Called when a master has `drainTo`. Null: it cannot be drained.
-  std::function<drain_handle(caf::actor_system&, const broker_config&, drain_host_handle,
+  std::function<drain_handle(caf::actor_system&, const broker_config&, local_broker_handle,
                              connector_handle, drain_scope)>
     make_drain;
   typed_handle<learner_response(learner_request)> learner_source; ///< null: no learner can copy
@@ -110,6 +115,7 @@ struct broker_parts {
 /// registers with all name servers, and ends its queues and groups when it ends. An exit message
 /// with reason user_shutdown is the clean stop: it unregisters from the name servers, and the owner
 /// then ends the metadata store and the commit log.
-broker_handle spawn_broker(caf::actor_system& system, broker_config config, broker_parts parts);
+local_broker_handle spawn_broker(caf::actor_system& system, broker_config config,
+                                 broker_parts parts);
 
 } // namespace cafmq

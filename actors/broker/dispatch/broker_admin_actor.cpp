@@ -135,14 +135,6 @@ caf::result<found_messages> find_by_key(pointer self, const query_messages& quer
   return self->delegate(broker.parts.cold_reader, bounded);
 }
 
-caf::result<access_answer> ask_for_access(pointer self, access_request& request) {
-  const auto& keeper = self->state.parts.access;
-  if (!keeper)
-    return make_error(errc::no_permission,
-                      "authentication is off on this broker; turn it on with aclEnable=true");
-  return self->delegate(keeper, std::move(request));
-}
-
 caf::result<broker_traffic> list_traffic(pointer self, const get_traffic& request) {
   return self->delegate(self->system().spawn(traffic_list_actor, self->state.parts.counters),
                         request);

@@ -3,10 +3,8 @@
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/admin/message_queries.hpp"
-#include "messages/admin/topic_configs.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/admin/traffic.hpp"
-#include "messages/admin/users.hpp"
 #include "messages/store_findings.hpp"
 
 namespace cafmq::front_door {
@@ -15,7 +13,6 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query);
 caf::result<found_messages> view(pointer self, const view_message& query);
 caf::result<found_messages> find_by_key(pointer self, const query_messages& query);
 caf::result<broker_status> status(pointer self, const get_broker_status& query);
-caf::result<access_answer> ask_for_access(pointer self, access_request& request);
 /// A worker thread makes the list, which has a row for each topic and each of its groups.
 caf::result<broker_traffic> list_traffic(pointer self, const get_traffic& request);
 recent_traffic traffic_of(pointer self, const get_recent_traffic& query);

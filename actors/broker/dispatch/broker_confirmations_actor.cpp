@@ -1,5 +1,6 @@
 #include "actors/broker/dispatch/broker_confirmations_actor.hpp"
 
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/rules/confirmation.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -7,7 +8,7 @@
 namespace cafmq::front_door {
 
 void confirm_records(pointer self, const confirmation& then) {
-  make_request(self, log_of(self->state), caf::infinite, confirm_log{})
+  make_request(self, self->state.parts.commit_log, caf::infinite, confirm_log{})
     .then([then](const send_receipt& receipt) { then(refusal_in(receipt)); }, then);
 }
 
@@ -15,7 +16,7 @@ void confirm_definitions(pointer self, const confirmation& then) {
   // The slaves of a new master need a moment to connect.
   constexpr std::chrono::milliseconds patience{1'000};
   const bool can_fail_over = !self->state.config.controller_addr.empty();
-  make_request(self, metadata_of(self->state), caf::infinite,
+  make_request(self, self->state.parts.metadata_store, caf::infinite,
                confirm_metadata{can_fail_over ? patience : std::chrono::milliseconds{0}})
     .then(
       [=](const send_receipt& receipt) {

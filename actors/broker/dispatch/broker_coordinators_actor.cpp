@@ -18,8 +18,10 @@ public:
   wall_time_ms wall_time() const override { return self_->state.parts.clock(); }
   broker_duty duty() const override { return duty_of(self_->state); }
   caf::error check_role(service wanted) const override { return check_duty(self_->state, wanted); }
-  broker_handle handle() const override { return self_; }
-  whole_metadata_handle metadata_store() const override { return metadata_of(self_->state); }
+  local_broker_handle handle() const override { return self_; }
+  metadata_store_handle metadata_store() const override {
+    return self_->state.parts.metadata_store;
+  }
   void confirm_definitions(const confirmation& then) const override {
     front_door::confirm_definitions(self_, then);
   }
@@ -38,7 +40,7 @@ public:
   }
   void with_group(const group_name& group, on_group then) const override {
     self_->state.groups->consumers().with_group(
-      group, [go_on = std::move(then)](const caf::expected<whole_group_handle>& made) {
+      group, [go_on = std::move(then)](const caf::expected<consumer_group_handle>& made) {
         made ? go_on(consumer_group_handle{*made}) : go_on(made.error());
       });
   }
@@ -185,6 +187,8 @@ void begin_coordinators(pointer self) {
     *broker.context, broker.listing_worker, ports_for_groups(self), std::move(broker.parts.groups));
   broker.registration = std::make_unique<broker_registration>(
     *broker.context, broker.definitions_worker, ports_for_registration(self));
+  broker.clients =
+    std::make_unique<client_requests>(*broker.context, broker.parts.access, broker.parts.counters);
   broker.peers =
     std::make_unique<broker_peers>(*broker.context, broker.parts.connector, [=](std::size_t turn) {
       return self->state.registration->linked_name_server(turn);

@@ -95,7 +95,7 @@ void tell_used(pointer self, std::int32_t level) {
     if (one) caf::anon_send(one, level_used{level});
 }
 
-caf::error take_if_delayed(pointer self, send_batch& batch) {
+caf::error take_if_delayed(pointer self, local_send& batch) {
   const auto& broker = self->state;
   const auto level =
     put_off_delayed(batch, broker.levels, broker.config.store, broker.parts.clock());
@@ -128,7 +128,7 @@ void recall_unless_delivered(pointer self, const record_view& waiting, const std
                       && find_property(copy.properties, property::unique_key) == key;
     });
     if (is_delivered) return fail_for(key + " was already delivered");
-    make_request(self, delay_host_handle{self}, caf::infinite, due)
+    make_request(self, local_broker_handle{self}, caf::infinite, due)
       .then([=](const send_receipt&) mutable { promise.deliver(answer); }, fail);
   };
   auto look_for_copies = [=](const delayed_count& open) mutable {
@@ -162,7 +162,7 @@ void recall_by_name(pointer self, const recall_message& wish,
   due.batch.drafts =
     byte_block{recall_of(wish.topic.value, wish.unique_key, wish.due + margin, now)};
   tell_used(self, timer_level);
-  make_request(self, delay_host_handle{self}, caf::infinite, std::move(due))
+  make_request(self, local_broker_handle{self}, caf::infinite, std::move(due))
     .then(
       [=](const send_receipt&) mutable {
         promise.deliver(message_recalled{wish.topic, wish.due});
@@ -176,6 +176,12 @@ void recall_by_name(pointer self, const recall_message& wish,
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish) {
   constexpr wall_time_ms too_late = 1'000;
   constexpr std::int32_t found_max = 64;
+  constexpr std::size_t name_bytes_max = 1'024;
+  for (const auto* name : {&wish.unique_key, &wish.topic.value}) // both become properties
+    if (name->size() > name_bytes_max || name->find(property_separator) != name->npos
+        || name->find(property_end) != name->npos)
+      return make_error(errc::invalid_parameter,
+                        "the message id or topic of a recall is malformed");
   if (const auto target = timer_target(self->state);
       !target.empty() || may_have_moved_timers(self->state))
     return make_error(errc::message_not_found,

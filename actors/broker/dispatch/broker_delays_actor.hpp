@@ -38,7 +38,7 @@ void tell_used(pointer self, std::int32_t level);
 
 /// Delayed messages go to the topic where they wait: `batch` is for that topic then. Any other
 /// batch stays as it is. Error: message_illegal.
-caf::error take_if_delayed(pointer self, send_batch& batch);
+caf::error take_if_delayed(pointer self, local_send& batch);
 
 caf::result<message_recalled> take_recall(pointer self, const recall_message& wish);
 

@@ -117,13 +117,13 @@ bool is_closed_by_drain(const state& broker) {
 
 caf::result<send_receipt> move_timers(pointer self, deliver_due& due) {
   if (const auto mover = timer_mover(self, self->state.drain->actor))
-    return self->delegate(mover, adopt_messages{std::move(due.batch)});
+    return self->delegate(mover, std::move(due));
   return make_error(errc::service_not_available, "the move of delayed messages is not confirmed");
 }
 
 caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved) {
   const auto& broker = self->state;
-  auto batch = std::move(moved.batch);
+  local_send batch{std::move(moved.batch)};
   batch.needs_replicas = true;
   batch.repeated &= has_move_mark(batch.drafts.span());
   const auto topic = batch.topic;

@@ -25,6 +25,10 @@
 
 namespace cafmq::front_door {
 
+/// Only some role coordinators take these two, and the others refuse them.
+using whole_role_handle =
+  extended_handle<duty_keeper_handle, reign(force_master), site_replica(move_site)>;
+
 struct duty_desk {
   struct change {
     change_duty wanted;
@@ -45,7 +49,6 @@ struct duty_desk {
   std::vector<copy> copies;   ///< came while groups had their own progress here
   std::optional<caf::actor_clock::time_point> groups_ended;
   std::optional<caf::actor_clock::time_point> lapse_noticed; ///< of the lease
-  tunnel_host_handle tunnel_host;                            ///< null until it has started
   bool was_forced = false; ///< since its start, as a master without controllers
 };
 
@@ -105,16 +108,7 @@ void end_change(pointer self) {
 
 void tell_tunnel_host(pointer self) {
   const auto& desk = *self->state.duty;
-  if (desk.tunnel_host) self->send(desk.tunnel_host, role_changed{desk.now.duty, desk.now.master});
-}
-
-template <class Reply, class Request>
-caf::result<Reply> to_tunnel_host(pointer self, const Request& request) {
-  const auto& host = self->state.duty->tunnel_host;
-  if (!host)
-    return make_error(errc::service_not_available,
-                      "broker " + self->state.config.broker_name + " is starting");
-  return self->delegate(host, request);
+  self->state.clients->set_role({desk.now.duty, desk.now.master});
 }
 
 void set_duty(pointer self, const change_duty& wanted) {
@@ -138,7 +132,7 @@ void tell_role(pointer self, broker_duty duty,
                     : duty == broker_duty::leading || duty == broker_duty::pausing
                       ? metadata_role::leading
                       : metadata_role::following;
-  make_request(self, metadata_of(self->state), caf::infinite, change_metadata_role{role})
+  make_request(self, self->state.parts.metadata_store, caf::infinite, change_metadata_role{role})
     .then(then, [](const caf::error& why) { // and its end stops the broker
       log::error("offsets-unknown", "the metadata store did not respond: ", sentence(why));
     });
@@ -162,7 +156,7 @@ void begin_groups(pointer self, const change_duty& wanted) {
   if (const auto& parts = self->state.parts;
       wanted.may_lack_confirmed && parts.has_messages
       && (wanted.is_forced || !self->state.log_id.empty() || parts.has_messages()))
-    self->send(metadata_of(self->state), expect_lossy_cut{});
+    self->send(self->state.parts.metadata_store, expect_lossy_cut{});
   tell_role(self, wanted.duty, [=](metadata_role_changed& known) {
     self->state.shared_settings = std::move(known.settings);
     apply_learned_settings(self, [=, groups = std::move(known.groups)] { begin(groups); });
@@ -197,7 +191,8 @@ void store_copy(pointer self, duty_desk::copy& one) {
   if (auto* whole = std::get_if<take_metadata>(&one.request))
     one.promise.delegate(self->state.parts.metadata_store, std::move(*whole));
   else
-    one.promise.delegate(metadata_of(self->state), std::get<follow_metadata_log>(one.request));
+    one.promise.delegate(self->state.parts.metadata_store,
+                         std::get<follow_metadata_log>(one.request));
 }
 
 caf::result<metadata_taken> admit_copy(pointer self, duty_desk::copy one) {
@@ -234,6 +229,7 @@ void begin_duty(pointer self) {
     desk.leads_groups = broker.config.broker_id == 0;
   }
   tell_role(self, desk.now.duty, [](metadata_role_changed&) {});
+  tell_tunnel_host(self);
   if (!broker.parts.make_duty_keeper) return;
   desk.keeper =
     caf::actor_cast<whole_role_handle>(broker.parts.make_duty_keeper(self->system(), self));
@@ -245,7 +241,7 @@ void end_duty(pointer self, const caf::error& why) {
   desk.now.duty = broker_duty::joining;
   desk.leads_groups = desk.stores_while_closing = false;
   tell_tunnel_host(self);
-  desk.tunnel_host = nullptr;
+  self->state.clients->end();
   if (desk.keeper) {
     self->demonitor(desk.keeper.address());
     self->send_exit(desk.keeper, caf::exit_reason::user_shutdown);
@@ -342,7 +338,7 @@ bool is_forced_master(const state& broker) {
 
 election_description own_election(const state& broker, const describe_election& query) {
   return {.is_forced = broker.duty->was_forced
-                       || has_abandoned_log(broker.parts.identity.id, broker.log_id, query.epoch)};
+                       || has_abandoned_log(broker.parts.identity.id, broker.log_id, query.log_id)};
 }
 
 caf::result<acting_ended> pass_to_keeper(pointer self, const end_acting& request) {
@@ -391,19 +387,6 @@ void ask_keeper(pointer self, std::function<void(replication_status)> then) {
             without.problems.push_back("the replication status is unavailable: " + sentence(why));
             then(std::move(without));
           });
-}
-
-void adopt_tunnel_host(pointer self) {
-  self->state.duty->tunnel_host = caf::actor_cast<tunnel_host_handle>(self->current_sender());
-  tell_tunnel_host(self);
-}
-
-caf::result<tunnel_opened> pass_to_tunnel_host(pointer self, const open_tunnel& request) {
-  return to_tunnel_host<tunnel_opened>(self, request);
-}
-
-caf::result<access_answer> pass_to_tunnel_host(pointer self, const access_request& probe) {
-  return to_tunnel_host<access_answer>(self, probe);
 }
 
 } // namespace cafmq::front_door

@@ -3,8 +3,8 @@
 #include <functional>
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "messages/admin/promotion.hpp"
-#include "messages/admin/users.hpp"
 #include "messages/metadata_log.hpp"
 
 namespace cafmq::front_door {
@@ -33,7 +33,7 @@ caf::result<duty_changed> take_duty(pointer self, const change_duty& wanted);
 caf::result<metadata_taken> take_copy(pointer self, const take_metadata& request);
 caf::result<metadata_taken> take_copy(pointer self, const follow_metadata_log& request);
 void learn(pointer self, metadata_learned learned);
-/// As in `register_replica`.
+/// As in `register_broker`.
 bool is_forced_master(const state& broker);
 /// For the slaves of a master without controllers.
 election_description own_election(const state& broker, const describe_election& query);
@@ -49,12 +49,5 @@ void tell_keeper(pointer self, const std::string& master);
 void ask_keeper(pointer self, std::function<void(replication_status)> then);
 /// Is this the keeper?
 bool is_keeper(const state& broker, const caf::actor_addr& who);
-
-// Tunnels of remoting clients, which are open only while the role allows it.
-
-/// The sender of the current message is the tunnel host.
-void adopt_tunnel_host(pointer self);
-caf::result<tunnel_opened> pass_to_tunnel_host(pointer self, const open_tunnel& request);
-caf::result<access_answer> pass_to_tunnel_host(pointer self, const access_request& probe);
 
 } // namespace cafmq::front_door

@@ -24,7 +24,6 @@
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
-#include "messages/send_user.hpp"
 #include "messages/storing.hpp"
 
 namespace cafmq::front_door {
@@ -36,7 +35,7 @@ struct queue_desk {
   std::vector<message_queue_handle> retired;
 
   struct held_send {
-    send_batch batch; ///< its charge limits how many there are
+    local_send batch; ///< its charge limits how many there are
     std::optional<caf::typed_response_promise<send_receipt>> promise; ///< none: one-way
     caf::actor_clock::time_point since;
   };
@@ -51,7 +50,7 @@ namespace {
 constexpr std::chrono::milliseconds held_send_limit{2'000};
 
 /// Error: system_busy.
-caf::error take_room(const state& broker, send_batch& batch) {
+caf::error take_room(const state& broker, local_send& batch) {
   const auto& gauge = broker.parts.gauge;
   batch.charge = gauge->take(static_cast<std::int64_t>(batch.drafts.size()));
   if (batch.charge) return {};
@@ -61,7 +60,7 @@ caf::error take_room(const state& broker, send_batch& batch) {
 }
 
 /// What needs no topic to be refused.
-caf::error check_door(pointer self, const send_batch& batch) {
+caf::error check_door(pointer self, const local_send& batch) {
   const auto& broker = self->state;
   if (auto refused = check_duty(broker, service::storing)) return refused;
   if (auto refused = self->state.layouts->check_send(batch)) return refused;
@@ -75,7 +74,7 @@ caf::error check_door(pointer self, const send_batch& batch) {
 
 /// Takes room for the batch and finds its queue; the topic is known.
 caf::expected<message_queue_handle> admit(pointer self, const topic_config& topic,
-                                          send_batch& batch) {
+                                          local_send& batch) {
   auto& broker = self->state;
   if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
   if (auto refused = check_type(topic, batch)) return refused;
@@ -83,8 +82,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   auto& quotas = broker.queues->quotas;
   quotas.configure(broker.config);
   const auto now = self->clock().now();
-  const send_cost cost{topic.topic.value, user_of(batch), batch.count,
-                       std::ssize(batch.drafts.span())};
+  const send_cost cost{topic.topic.value, batch.user, batch.count, std::ssize(batch.drafts.span())};
   // D12: a refusal would leave the sender of a repeated batch in doubt.
   if (!batch.repeated)
     if (auto refused = quotas.check(cost, now)) return refused;
@@ -106,7 +104,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
 }
 
 /// The same for messages that a broker has accepted before.
-caf::expected<message_queue_handle> admit_due(pointer self, send_batch& batch) {
+caf::expected<message_queue_handle> admit_due(pointer self, local_send& batch) {
   auto& broker = self->state;
   const auto* topic = broker.topics->find_open(batch.topic);
   if (topic == nullptr) {
@@ -128,7 +126,7 @@ caf::expected<message_queue_handle> admit_due(pointer self, send_batch& batch) {
 /// The first send to a topic makes it, where that is allowed, and waits until that is on disk.
 /// `go_on` gets the batch and its queue then, or the reason why not.
 template <class GoOn>
-caf::error create_and_send(pointer self, send_batch& batch, GoOn go_on) {
+caf::error create_and_send(pointer self, local_send& batch, GoOn go_on) {
   if (auto refused = take_room(self->state, batch)) return refused;
   return self->state.topics->create_by_sending(
     batch.topic, [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
@@ -154,7 +152,7 @@ struct receipt_steps {
 
 /// The keys of a migration, or set-aside messages. Half messages keep their producer group, so this
 /// also matches one that a proxy repeats.
-bool is_from_another_store(const send_batch& batch) {
+bool is_from_another_store(const local_send& batch) {
   assert(batch.charge); // it is admitted
   return batch.is_key_copy
          || (batch.repeated && batch.any_type
@@ -171,7 +169,7 @@ void respond_when_synced(pointer self, const send_receipt& receipt, send_promise
           });
 }
 
-void store_and_respond(pointer self, const message_queue_handle& queue, send_batch& batch,
+void store_and_respond(pointer self, const message_queue_handle& queue, local_send& batch,
                        receipt_steps steps, send_promise promise) {
   const auto place = batch.queue;
   make_request(self, queue, caf::infinite, std::move(batch))
@@ -191,7 +189,7 @@ bool is_by_priority(const state& broker, const topic_name& topic) {
 
 /// The batch goes to its queue, with the promise to answer it, or is refused.
 auto answer_with(pointer self, send_promise promise) {
-  return [self, promise](send_batch& waited, caf::expected<message_queue_handle> queue) mutable {
+  return [self, promise](local_send& waited, caf::expected<message_queue_handle> queue) mutable {
     if (!queue) {
       promise.deliver(queue.error());
       return;
@@ -206,7 +204,7 @@ auto answer_with(pointer self, send_promise promise) {
 }
 
 /// A handover creates no topics and resolves no transactions. No send may overtake a held one.
-bool must_hold(const state& broker, const send_batch& batch) {
+bool must_hold(const state& broker, const local_send& batch) {
   return duty_of(broker) == broker_duty::pausing
          && (check_duty(broker, service::storing) || batch.half
              || broker.topics->find_open(batch.topic) == nullptr
@@ -214,7 +212,7 @@ bool must_hold(const state& broker, const send_batch& batch) {
 }
 
 /// Error: system_busy.
-caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> promise) {
+caf::error hold(pointer self, local_send& batch, std::optional<send_promise> promise) {
   auto& broker = self->state;
   if (auto refused = take_room(broker, batch)) return refused;
   broker.queues->held_topics.insert(batch.topic);
@@ -222,7 +220,7 @@ caf::error hold(pointer self, send_batch& batch, std::optional<send_promise> pro
   return {};
 }
 
-void take_held(pointer self, send_batch& batch, send_promise promise) {
+void take_held(pointer self, local_send& batch, send_promise promise) {
   auto& broker = self->state;
   auto go_on = answer_with(self, promise);
   auto refused = check_door(self, batch);
@@ -254,7 +252,7 @@ void end_retired(pointer self, std::size_t count_max) {
 
 std::shared_ptr<queue_desk> make_queue_desk() { return std::make_shared<queue_desk>(); }
 
-caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
+caf::result<send_receipt> take_send(pointer self, local_send& batch) {
   auto& broker = self->state;
   batch.charge.reset();
   batch.taken = self->clock().now();
@@ -280,7 +278,7 @@ caf::result<send_receipt> take_send(pointer self, send_batch& batch) {
   return promise;
 }
 
-void take_oneway(pointer self, send_oneway& oneway) {
+void take_oneway(pointer self, local_oneway& oneway) {
   auto& broker = self->state;
   auto& batch = oneway.batch;
   batch.charge.reset();
@@ -295,8 +293,8 @@ void take_oneway(pointer self, send_oneway& oneway) {
         refused = queue.error();
     } else {
       refused = create_and_send(
-        self, batch, [self](send_batch& waited, caf::expected<message_queue_handle> queue) {
-          if (queue) self->send(*queue, send_oneway{std::move(waited)});
+        self, batch, [self](local_send& waited, caf::expected<message_queue_handle> queue) {
+          if (queue) self->send(*queue, local_oneway{std::move(waited)});
         });
     }
   }
@@ -310,7 +308,7 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
   return self->delegate(*queue, std::move(due.batch));
 }
 
-void take_moved(pointer self, send_batch& batch, send_promise promise) {
+void take_moved(pointer self, local_send& batch, send_promise promise) {
   if (auto refused = check_duty(self->state, service::storing))
     promise.deliver(std::move(refused));
   else if (const auto queue = admit_due(self, batch))
@@ -364,9 +362,7 @@ void end_pulls_in(pointer self, const topic_name& topic, queue_id first,
   const auto known = self->state.queues->actors.find(topic);
   if (known == self->state.queues->actors.end()) return;
   for (auto id = static_cast<std::size_t>(first.value); id < known->second.size(); ++id)
-    if (const auto& queue = known->second[id])
-      self->send(caf::actor_cast<typed_handle<void(end_waiting_pulls)>>(queue),
-                 end_waiting_pulls{groups});
+    if (const auto& queue = known->second[id]) self->send(queue, end_waiting_pulls{groups});
 }
 
 void release_sends(pointer self) {
@@ -376,7 +372,7 @@ void release_sends(pointer self) {
     if (promise) {
       take_held(self, batch, *promise);
     } else {
-      send_oneway oneway{std::move(batch)};
+      local_oneway oneway{std::move(batch)};
       take_oneway(self, oneway);
     }
   }

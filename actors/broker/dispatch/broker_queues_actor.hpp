@@ -9,12 +9,12 @@ namespace cafmq::front_door {
 
 std::shared_ptr<queue_desk> make_queue_desk();
 
-caf::result<send_receipt> take_send(pointer self, send_batch& batch);
-void take_oneway(pointer self, send_oneway& oneway);
+caf::result<send_receipt> take_send(pointer self, local_send& batch);
+void take_oneway(pointer self, local_oneway& oneway);
 /// A delayed message goes to its own queue. If that is gone, another queue of its topic gets it.
 caf::result<send_receipt> take_due(pointer self, deliver_due& due);
 /// Likewise for messages from a drained broker. The response waits until they are on the disk.
-void take_moved(pointer self, send_batch& batch, caf::typed_response_promise<send_receipt> promise);
+void take_moved(pointer self, local_send& batch, caf::typed_response_promise<send_receipt> promise);
 /// The actor of a queue whose topic and id were checked. Error: system_busy.
 caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,
                                                 queue_id id);

@@ -72,7 +72,7 @@ read_facts facts_of(const state& broker, const group_name& group, const topic_co
 }
 
 /// The same rules hold for pops and pulls.
-caf::expected<const topic_config*> topic_to_read(const state& broker, const pull_messages& pull) {
+caf::expected<const topic_config*> topic_to_read(const state& broker, const local_pull& pull) {
   if (auto refused =
         check_pull_group(broker.config, broker.groups->catalog().find(pull.group), pull);
       refused && !broker.lanes->is_handed_over(pull.group, pull.topic)
@@ -92,7 +92,7 @@ caf::expected<const topic_config*> topic_to_read(const state& broker, const pull
 
 caf::expected<const topic_config*> topic_to_pop(const state& broker, const group_name& group,
                                                 const topic_name& name, queue_id queue = {}) {
-  pull_messages first;
+  local_pull first;
   first.group = group;
   first.topic = name;
   first.queue = queue;
@@ -100,8 +100,8 @@ caf::expected<const topic_config*> topic_to_pop(const state& broker, const group
 }
 
 /// Its lease is set only if `needs_lease`, or if the policy is not plain.
-caf::expected<read_grant> grant_for(pointer self, const pull_messages& pull,
-                                    const topic_config& topic, bool needs_lease) {
+caf::expected<read_grant> grant_for(pointer self, const local_pull& pull, const topic_config& topic,
+                                    bool needs_lease) {
   const auto facts = facts_of(self->state, pull.group, topic);
   auto queue = queue_actor(self, topic, pull.queue);
   if (!queue) return queue.error();
@@ -144,7 +144,7 @@ caf::result<Reply> pass_pop(pointer self, Request& request, const topic_config& 
   // A held pop must not create its group, which may be about to arrive from another broker.
   if (grant->policy.is_held) return self->delegate(reader, granted<Request>{request, grant});
   return self->state.groups->consumers().pass<Reply>(
-    request, [=](auto& delegator, const whole_group_handle& group) {
+    request, [=](auto& delegator, const consumer_group_handle& group) {
       return delegator.delegate(reader, granted<Request>{request, grant, group});
     });
 }
@@ -182,7 +182,7 @@ void end_reader(pointer self, const group_reader_handle& reader) {
 
 std::shared_ptr<read_table> make_read_table() { return std::make_shared<read_table>(); }
 
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+caf::result<pulled_messages> take_pull(pointer self, local_pull& pull) {
   auto& broker = self->state;
   const auto topic = topic_to_read(broker, pull);
   if (!topic) return topic.error();
@@ -204,7 +204,7 @@ caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
   const auto reader = reader_of(self, pull.group);
   return self->delegate(
     reader,
-    granted<pull_messages>{std::move(pull), std::make_shared<const read_grant>(std::move(*grant))});
+    granted<local_pull>{std::move(pull), std::make_shared<const read_grant>(std::move(*grant))});
 }
 
 caf::result<read_granted> grant_read(pointer self, const get_read_grant& request) {
@@ -215,7 +215,7 @@ caf::result<read_granted> grant_read(pointer self, const get_read_grant& request
   return read_granted{std::make_shared<const read_grant>(std::move(*grant))};
 }
 
-caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
+caf::result<popped_messages> take_pop(pointer self, local_pop& request) {
   const auto& broker = self->state;
   const auto* settings = broker.groups->catalog().find(request.group);
   const auto found =
@@ -251,7 +251,7 @@ caf::result<popped_messages> take_pop(pointer self, pop_messages& request) {
   return pass_pop<popped_messages>(self, request, *topic);
 }
 
-caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request) {
+caf::result<lite_topics_synced> take_lite_sync(pointer self, local_lite_sync& request) {
   if (auto refused = check_lite_sync(request)) return refused;
   const auto topic = topic_to_pop(self->state, request.group, request.topic);
   if (!topic) return topic.error();
@@ -262,7 +262,7 @@ caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& r
   return self->state.groups->consumers().pass<lite_topics_synced>(request);
 }
 
-caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request) {
+caf::result<popped_lite> take_lite_pop(pointer self, local_lite_pop& request) {
   if (request.filter != message_filter{})
     return make_error(errc::invalid_parameter, "a lite consumer cannot have a filter");
   const auto topic = topic_to_pop(self->state, request.group, request.topic);

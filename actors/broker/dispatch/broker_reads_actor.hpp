@@ -9,10 +9,10 @@ namespace cafmq::front_door {
 
 std::shared_ptr<read_table> make_read_table();
 
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull);
-caf::result<popped_messages> take_pop(pointer self, pop_messages& request);
-caf::result<popped_lite> take_lite_pop(pointer self, pop_lite& request);
-caf::result<lite_topics_synced> take_lite_sync(pointer self, sync_lite_topics& request);
+caf::result<pulled_messages> take_pull(pointer self, local_pull& pull);
+caf::result<popped_messages> take_pop(pointer self, local_pop& request);
+caf::result<popped_lite> take_lite_pop(pointer self, local_lite_pop& request);
+caf::result<lite_topics_synced> take_lite_sync(pointer self, local_lite_sync& request);
 caf::result<read_granted> grant_read(pointer self, const get_read_grant& request);
 
 /// Starts it if there is none. The groups that the broker does not know share one.

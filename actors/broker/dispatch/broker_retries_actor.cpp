@@ -22,7 +22,7 @@ namespace {
 using receipt_promise = caf::typed_response_promise<send_receipt>;
 
 /// Answers when all are stored, or when one is refused.
-void store_all(pointer self, std::vector<send_batch> batches, const receipt_promise& promise) {
+void store_all(pointer self, std::vector<local_send> batches, const receipt_promise& promise) {
   struct progress {
     receipt_promise promise;
     std::size_t open = 0;
@@ -32,7 +32,7 @@ void store_all(pointer self, std::vector<send_batch> batches, const receipt_prom
   all->promise = promise;
   all->open = batches.size();
   for (auto& batch : batches)
-    make_request(self, delay_host_handle{self}, caf::infinite, deliver_due{std::move(batch)})
+    make_request(self, local_broker_handle{self}, caf::infinite, deliver_due{std::move(batch)})
       .then(
         [all](const send_receipt& receipt) {
           if (!all->first) all->first = receipt;
@@ -45,7 +45,7 @@ void store_all(pointer self, std::vector<send_batch> batches, const receipt_prom
 }
 
 /// By the topic that the messages were first sent to.
-void note_send_backs(pointer self, const return_messages& returned) {
+void note_send_backs(pointer self, const local_return& returned) {
   const auto now = self->clock().now();
   for_each_record(returned.records.span(), [&](const record_view& record) {
     const auto origin = find_property(record.properties, property::retry_topic);
@@ -60,7 +60,7 @@ void note_send_backs(pointer self, const return_messages& returned) {
 
 } // namespace
 
-caf::result<send_receipt> take_return(pointer self, return_messages& returned) {
+caf::result<send_receipt> take_return(pointer self, local_return& returned) {
   const auto& broker = self->state;
   const auto* settings = broker.groups->catalog().find(returned.group);
   if (settings == nullptr)

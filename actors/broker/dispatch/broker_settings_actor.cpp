@@ -149,7 +149,7 @@ void share_settings(pointer self, const change_settings& wanted, const confirmat
     if (std::exchange(self->state.shared_settings, now.values) == now.values)
       return confirm_definitions(self, then);
     const auto confirm = [=](const auto&) { confirm_definitions(self, then); };
-    make_request(self, metadata_of(self->state), caf::infinite, save_shared_settings{now})
+    make_request(self, self->state.parts.metadata_store, caf::infinite, save_shared_settings{now})
       .then(confirm, confirm);
   };
   make_request(self, broker.parts.settings_actor, caf::infinite,

@@ -7,21 +7,16 @@
 
 #include "actors/broker/context/snapshot_worker_actor.hpp"
 #include "actors/broker/dispatch/broker_actor.hpp"
+#include "actors/broker/dispatch/client_requests_actor.hpp"
 #include "actors/broker/groups/broker_groups_actor.hpp"
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
 #include "actors/broker/protocol/job_messages.hpp"
-#include "actors/broker/protocol/lock_delay.hpp"
-#include "actors/broker/protocol/metadata_messages.hpp"
-#include "actors/broker/protocol/producer_group_messages.hpp"
-#include "actors/broker/protocol/read_messages.hpp"
 #include "actors/broker/registration/broker_registration_actor.hpp"
 #include "actors/broker/topics/topic_registry_actor.hpp"
 #include "actors/support/rate_meter.hpp"
-#include "messages/gateway_requests.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/tunnel_host.hpp"
-#include "messages/transaction_checks.hpp"
 
 // The inside of the broker actor. Topics, groups, registration, lanes and layouts are classes that
 // see it only through `broker_context` and their ports; broker_coordinators connects them. The
@@ -43,22 +38,8 @@ namespace cafmq::front_door {
 /// A reminder to itself: do what is due.
 struct tick {};
 
-using inbox = extended_handle<
-  whole_broker_handle, duty_changed(change_duty), metadata_taken(take_metadata),
-  void(merge_progress), void(delay_locks), void(watch_topics), void(topic_route_changed),
-  send_receipt(deliver_due), transactions_checked(check_transactions),
-  lite_topics_synced(sync_lite_topics), popped_lite(pop_lite), void(group_skipped),
-  group_settings_table(get_group_settings), recent_traffic(get_recent_traffic),
-  retention_done(run_retention), settings_changed(reload_settings), send_receipt(adopt_messages),
-  group_updated(adopt_group), void(drain_progressed), delayed_count(prepare_stop),
-  tunnel_opened(open_tunnel), void(accept_tunnels), void(metadata_learned),
-  metadata_taken(follow_metadata_log), void(retention_applied),
-  election_description(describe_election), void(producer_group_empty), group_joined(join_as_user),
-  transactions_checked(find_producer), read_granted(get_read_grant),
-  unfinished_messages(check_barrier), other_demands(exchange_demands),
-  lag_snapshot(get_lag_snapshot), found_group_actor(find_group_actor), void(filters_due),
-  void(layout_reminder), void(unlisted_topic_claimed), lag_facts_changed(get_lag_facts),
-  void(posted_task), void(tick)>;
+using inbox = extended_handle<local_broker_handle, void(topic_route_changed), void(filters_due),
+                              void(layout_reminder), void(posted_task), void(tick)>;
 
 struct queue_desk;
 struct duty_desk;
@@ -99,20 +80,13 @@ struct state {
   std::unique_ptr<topic_registry> topics;
   std::unique_ptr<broker_groups> groups;
   std::unique_ptr<broker_registration> registration;
+  std::unique_ptr<client_requests> clients;
   std::unique_ptr<broker_peers> peers;
   std::unique_ptr<lane_coordinator> lanes;
   std::unique_ptr<layout_coordinator> layouts;
 };
 
 using pointer = inbox::stateful_pointer<state>;
-
-inline whole_metadata_handle metadata_of(const state& broker) {
-  return caf::actor_cast<whole_metadata_handle>(broker.parts.metadata_store);
-}
-
-inline whole_log_handle log_of(const state& broker) {
-  return caf::actor_cast<whole_log_handle>(broker.parts.commit_log);
-}
 
 /// Ends all that the broker owns, and itself.
 void stop(pointer self, caf::error why);

@@ -34,7 +34,7 @@ void log_timer_target(pointer self, const caf::error& why) {
   if (why || duty_of(broker) != broker_duty::leading) return end_delays(self);
   auto wanted = wanted_timer_target(broker);
   broker.shared_settings.insert_or_assign(timer_target_key, std::move(wanted));
-  make_request(self, metadata_of(broker), caf::infinite,
+  make_request(self, broker.parts.metadata_store, caf::infinite,
                save_shared_settings{{broker.shared_settings}})
     .then([=](const metadata_saved&) { restart(); }, [=](const caf::error&) { restart(); });
 }

@@ -66,7 +66,7 @@ void count_transactions(pointer self, std::function<void(std::int64_t)> then) {
           [=](const caf::error&) { then(0); }); // it died
 }
 
-caf::error take_halves(pointer self, send_batch& batch) {
+caf::error take_halves(pointer self, local_send& batch) {
   auto& broker = self->state;
   if (broker.config.reject_transaction_message)
     return make_error(errc::no_permission, "broker " + broker.config.broker_name
@@ -105,7 +105,7 @@ caf::error no_transactions(const state& broker) {
 
 } // namespace
 
-caf::result<transactions_ended> take_endings(pointer self, end_transactions& request) {
+caf::result<transactions_ended> take_endings(pointer self, local_decisions& request) {
   const auto& ends = self->state.transactions->ends;
   if (!ends) return no_transactions(self->state);
   auto promise = self->make_response_promise<transactions_ended>();

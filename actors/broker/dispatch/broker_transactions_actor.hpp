@@ -5,6 +5,7 @@
 
 #include "actors/broker/dispatch/broker_state_actor.hpp"
 #include "messages/admin/open_transactions.hpp"
+#include "messages/local_decisions.hpp"
 
 namespace cafmq::front_door {
 
@@ -21,9 +22,9 @@ void count_transactions(pointer self, std::function<void(std::int64_t)> then);
 
 /// Half messages go to the topic where they wait: `batch` is for that topic then. Errors:
 /// message_illegal, no_permission.
-caf::error take_halves(pointer self, send_batch& batch);
+caf::error take_halves(pointer self, local_send& batch);
 
-caf::result<transactions_ended> take_endings(pointer self, end_transactions& request);
+caf::result<transactions_ended> take_endings(pointer self, local_decisions& request);
 caf::result<open_transactions> list_open(pointer self, const list_transactions& request);
 
 } // namespace cafmq::front_door

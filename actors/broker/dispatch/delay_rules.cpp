@@ -8,6 +8,8 @@
 #include "messages/codec/properties.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq {
 
@@ -20,7 +22,7 @@ std::optional<std::int32_t> waiting_level_of(const delivery_wish& wish, const de
   return wish.due > now ? std::optional{timer_level} : std::nullopt;
 }
 
-caf::error check_longest_delay(const send_batch& batch, wall_time_ms delay,
+caf::error check_longest_delay(const local_send& batch, wall_time_ms delay,
                                const store_config& store) {
   const std::chrono::milliseconds longest = store.timer_max_delay;
   if (delay <= longest.count()) return {};
@@ -30,13 +32,13 @@ caf::error check_longest_delay(const send_batch& batch, wall_time_ms delay,
                       + " (timerMaxDelaySec)");
 }
 
-caf::error mixed_delays(const send_batch& batch) {
+caf::error mixed_delays(const local_send& batch) {
   return make_error(errc::message_illegal, "the messages of a batch for topic " + batch.topic.value
                                              + " have different delays; send them separately");
 }
 
 /// The drafts of `batch` for the queue of `level`.
-caf::expected<byte_block::bytes> waiting_drafts(const send_batch& batch, std::int32_t level,
+caf::expected<byte_block::bytes> waiting_drafts(const local_send& batch, std::int32_t level,
                                                 const delay_levels& levels,
                                                 const store_config& store, wall_time_ms now) {
   byte_block::bytes result;
@@ -73,7 +75,7 @@ caf::expected<byte_block::bytes> waiting_drafts(const send_batch& batch, std::in
 
 } // namespace
 
-caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
+caf::expected<std::optional<std::int32_t>> put_off_delayed(local_send& batch,
                                                            const delay_levels& levels,
                                                            const store_config& store,
                                                            wall_time_ms now) {

@@ -6,12 +6,10 @@
 #include <string_view>
 
 #include "config/store_config.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
-#include "messages/producing.hpp"
-#include "messages/storing.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
@@ -19,7 +17,7 @@ namespace cafmq {
 /// The answer is the level's index, or `timer_level`; nullopt: the batch goes now, and the store
 /// refuses it if a later message is delayed. Error: message_illegal, also if the messages cannot
 /// share a batch (messages/delayed_batches.hpp).
-caf::expected<std::optional<std::int32_t>> put_off_delayed(send_batch& batch,
+caf::expected<std::optional<std::int32_t>> put_off_delayed(local_send& batch,
                                                            const delay_levels& levels,
                                                            const store_config& store,
                                                            wall_time_ms now);

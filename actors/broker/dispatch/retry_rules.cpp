@@ -14,6 +14,7 @@
 #include "messages/errors.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -24,7 +25,7 @@ constexpr std::int32_t levels_before_first = 2;
 
 } // namespace
 
-retry_plan plan_retry(const return_messages& returned, const group_settings& settings,
+retry_plan plan_retry(const local_return& returned, const group_settings& settings,
                       wall_time_ms now, std::chrono::milliseconds longest) {
   if (returned.is_handover)
     return {retry_topic_of(returned.group), std::max(settings.retry_queues, 1), 0};
@@ -86,15 +87,15 @@ caf::expected<std::vector<std::uint8_t>> draft_of(record_view message, std::int3
 
 } // namespace
 
-caf::expected<std::vector<send_batch>> retry_batches(const return_messages& returned,
+caf::expected<std::vector<local_send>> retry_batches(const local_return& returned,
                                                      const retry_plan& plan,
                                                      const delay_levels& levels,
                                                      std::size_t bytes_max) {
-  std::vector<send_batch> batches;
+  std::vector<local_send> batches;
   std::vector<std::uint8_t> drafts;
   std::int32_t count = 0;
   const auto close = [&] {
-    send_batch batch;
+    local_send batch;
     batch.producer_group = returned.group;
     batch.topic = plan.delay_level > 0 ? topic_name{std::string{schedule_topic}} : plan.topic;
     if (plan.due > 0) batch.topic.value = timer_topic;

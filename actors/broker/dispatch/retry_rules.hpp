@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "messages/codec/metadata_json.hpp"
-#include "messages/consuming.hpp"
 #include "messages/delay.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_reads.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
@@ -23,14 +23,14 @@ struct retry_plan {
   wall_time_ms due = 0;         ///< instead of a level, by the group's retry policy
 };
 /// A retry policy delays a message from `now` on, for `longest` at most.
-retry_plan plan_retry(const return_messages& returned, const group_settings& settings,
+retry_plan plan_retry(const local_return& returned, const group_settings& settings,
                       wall_time_ms now = 0,
                       std::chrono::milliseconds longest = std::chrono::hours{72});
 
 /// The messages as they are stored next, with what they were and how often they failed: those that
 /// come again where delayed messages wait, in batches of up to `bytes_max`, or of one message.
 /// Error: message_illegal.
-caf::expected<std::vector<send_batch>> retry_batches(const return_messages& returned,
+caf::expected<std::vector<local_send>> retry_batches(const local_return& returned,
                                                      const retry_plan& plan,
                                                      const delay_levels& levels,
                                                      std::size_t bytes_max);

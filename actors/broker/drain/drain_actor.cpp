@@ -27,7 +27,7 @@ void end_round(pointer self, std::string problem) {
 void move_to_target(pointer self, adopt_messages moved,
                     const std::function<void(const caf::error&)>& then,
                     std::optional<std::chrono::seconds> limit) {
-  moved.batch.repeated = self->state.target_knows_moves;
+  moved.batch.repeated = true;
   const auto count = moved.batch.count;
   const unreplicated_move stored{self->state.target, self->state.target_epoch,
                                  limit ? self->clock().now() + *limit
@@ -95,8 +95,9 @@ void begin_round(pointer self) {
   });
 }
 
-inbox::behavior_type drain_actor(pointer self, const broker_config& config, drain_host_handle host,
-                                 connector_handle connector, drain_scope scope) {
+inbox::behavior_type drain_actor(pointer self, const broker_config& config,
+                                 local_broker_handle host, connector_handle connector,
+                                 drain_scope scope) {
   make_safe(self);
   auto& state = self->state;
   state.config = config;
@@ -116,7 +117,7 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
   if (scope == drain_scope::rest_of_move) watch_rest_of_move(self);
   return {
     [=](check_move) { watch_rest_of_move(self); },
-    [=](adopt_messages& timers) { return pass_on(self, timers); },
+    [=](deliver_due& timers) { return pass_on(self, timers); },
     [=](next_round) { begin_round(self); },
     [=](check_replication) { ask_for_replication(self); },
   };
@@ -127,9 +128,8 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config, drai
 } // namespace draining
 
 drain_handle spawn_drain(caf::actor_system& system, const broker_config& config,
-                         drain_host_handle host, connector_handle connector, drain_scope scope) {
-  return caf::actor_cast<drain_handle>(
-    system.spawn(draining::drain_actor, config, std::move(host), std::move(connector), scope));
+                         local_broker_handle host, connector_handle connector, drain_scope scope) {
+  return system.spawn(draining::drain_actor, config, std::move(host), std::move(connector), scope);
 }
 
 } // namespace cafmq

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/operation_messages.hpp"
 #include "config/broker_config.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor_system;
@@ -13,7 +14,7 @@ namespace cafmq {
 /// Starts the actor that drains a master into `config.drain_to`. It keeps nothing on disk but
 /// brokerPermission: after a restart or a failover another one finds what is left.
 drain_handle spawn_drain(caf::actor_system& system, const broker_config& config,
-                         drain_host_handle host, connector_handle connector,
+                         local_broker_handle host, connector_handle connector,
                          drain_scope scope = drain_scope::everything);
 
 } // namespace cafmq

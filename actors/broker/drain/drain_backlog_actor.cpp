@@ -7,7 +7,9 @@
 #include "actors/support/countdown.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "messages/groups.hpp"
 #include "messages/names.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::draining {
 
@@ -154,9 +156,9 @@ void settle(pointer self, const store_status& before, const step& then) {
 
 } // namespace
 
-pull_messages pull_of(const local_queue& queue, queue_offset from) {
+local_pull pull_of(const local_queue& queue, queue_offset from) {
   constexpr std::int32_t count_max = 256;
-  pull_messages pull;
+  local_pull pull;
   pull.group.value = tools_group;
   pull.client.value = "drain";
   pull.topic = queue.topic;

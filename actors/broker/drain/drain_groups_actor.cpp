@@ -4,6 +4,7 @@
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/lag_report.hpp"
+#include "messages/groups.hpp"
 #include "messages/lag_snapshot.hpp"
 
 namespace cafmq::draining {
@@ -56,7 +57,7 @@ void begin_at_first(pointer self, const broker_handle& broker, const group_name&
 } // namespace
 
 void list_upper_bounds(pointer self, const std::function<void(const group_list&)>& then) {
-  const auto broker = caf::actor_cast<lag_snapshot_handle>(self->state.host);
+  const auto broker = self->state.host;
   ask(self, broker, get_lag_snapshot{true, request_limit / 2}, [=](const lag_snapshot& all) {
     group_list list;
     list.groups.reserve(all.groups.size());
@@ -113,11 +114,10 @@ void start_offline_groups(pointer self, const topic_configs& own, const topic_co
   }
   const auto start = [=](const reader& one, const step& next) {
     begin_at_first(self, self->state.target, one.group, one.there, [=] {
-      begin_at_first(self, caf::actor_cast<broker_handle>(self->state.host), one.group, one.here,
-                     [=] {
-                       self->state.started.emplace(one.group, one.here.topic);
-                       next();
-                     });
+      begin_at_first(self, self->state.host, one.group, one.here, [=] {
+        self->state.started.emplace(one.group, one.here.topic);
+        next();
+      });
     });
   };
   in_turn(std::move(offline), start, then);

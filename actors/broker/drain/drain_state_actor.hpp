@@ -15,7 +15,8 @@
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/drain_rules.hpp"
 #include "actors/support/request_actor.hpp"
-#include "messages/message_list.hpp"
+#include "messages/local_reads.hpp"
+#include "messages/message_carrier.hpp"
 
 // The inside of the draining actor. It works in rounds, one request after another; an error ends
 // the round. drain_actor.cpp has the phases, drain_target_actor.cpp prepares the target,
@@ -46,11 +47,10 @@ struct drain_state {
 
   broker_config config;
   drain_scope scope = drain_scope::everything;
-  drain_host_handle host;
+  local_broker_handle host;
   connector_handle connector;
-  broker_handle target;            ///< null: not found yet, or it does not store safely
-  std::string target_name;         ///< `drain_to`, or the broker that this is drained into
-  bool target_knows_moves = false; ///< else a repeated move is stored twice
+  broker_handle target;    ///< null: not found yet, or it does not store safely
+  std::string target_name; ///< `drain_to`, or the broker that this is drained into
   /// The drained brokers between this one and `target`. They may have taken a timer before.
   std::vector<broker_handle> former_targets;
   // Of `drain_scope::rest_of_move`.
@@ -110,16 +110,14 @@ void in_turn(std::vector<Item> items, Visit visit, step done) {
     std::make_shared<course>(course{std::move(items), std::move(visit), std::move(done)}), 0);
 }
 
-inline operations_handle operations_of_target(const drain_state& state) {
-  return caf::actor_cast<operations_handle>(state.target);
-}
+inline broker_handle operations_of_target(const drain_state& state) { return state.target; }
 
 /// Has the target store a message, also on a slave if it has slaves.
 void move_to_target(pointer self, adopt_messages moved,
                     const std::function<void(const caf::error&)>& then,
                     std::optional<std::chrono::seconds> limit = request_limit);
 /// Who delivers timers repeats the request after any error but a final one, which would drop them.
-caf::result<send_receipt> pass_on(pointer self, const adopt_messages& timer);
+caf::result<send_receipt> pass_on(pointer self, const deliver_due& timer);
 /// After the drain has ended, the broker's own timers must not wait for a lost target for ever.
 void watch_rest_of_move(pointer self);
 /// Their senders repeat them.
@@ -141,7 +139,7 @@ void find_readers(pointer self, const step& then);
 /// Gives each offline group an offset in all queues of its topics, here and at the target.
 void start_offline_groups(pointer self, const topic_configs& own, const topic_configs& theirs,
                           const step& then);
-pull_messages pull_of(const local_queue& queue, queue_offset from);
+local_pull pull_of(const local_queue& queue, queue_offset from);
 /// With a broker's name: the attribute of the target's topic that says how far its keys are copied.
 inline constexpr const char* copied_keys_prefix = "cafmq.keysFrom.";
 enum class key_copy_kind : std::uint8_t {

@@ -9,6 +9,7 @@
 #include "messages/admin/topic_changes.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/compaction.hpp"
+#include "messages/gateway_requests.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::draining {
@@ -42,7 +43,6 @@ void lose_target(pointer self, std::string why) {
 void use_target(drain_state& state, const std::string& name, const broker_link& link) {
   state.target = link.handle;
   state.target_name = name;
-  state.target_knows_moves = link.capabilities.has(capability::definitions);
   if (std::exchange(state.prepared, link.handle) == link.handle) return;
   abandon_moves(state);
   state.copied_topics.clear();
@@ -150,8 +150,7 @@ void copy_groups(pointer self, const step& then) {
     std::vector<adopt_group> groups;
     groups.reserve(known.groups.size());
     for (const auto& [group, settings] : known.groups)
-      if (!self->state.copied_groups.contains(group))
-        groups.push_back({group, encode_group_settings(group, settings)});
+      if (!self->state.copied_groups.contains(group)) groups.push_back({group, settings});
     in_turn(
       std::move(groups),
       [=](const adopt_group& group, const step& next) {

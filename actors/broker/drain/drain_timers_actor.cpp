@@ -16,15 +16,14 @@ constexpr std::chrono::seconds rest_of_move_patience{60};
 using move_callback = std::function<void(const caf::error&)>;
 
 /// Stores it behind the timers that are moved.
-void keep_timer(pointer self, const adopt_messages& timer, const move_callback& then) {
+void keep_timer(pointer self, const deliver_due& timer, const move_callback& then) {
   deliver_due due{timer.batch};
   due.batch.repeated = has_move_mark(due.batch.drafts.span());
-  make_request(self, caf::actor_cast<delay_host_handle>(self->state.host), caf::infinite,
-               std::move(due))
+  make_request(self, self->state.host, caf::infinite, std::move(due))
     .then([=](const send_receipt&) { then({}); }, then);
 }
 
-void store_timer(pointer self, const adopt_messages& timer, const move_callback& then) {
+void store_timer(pointer self, const deliver_due& timer, const move_callback& then) {
   auto& state = self->state;
   if (state.keeps_timers) return keep_timer(self, timer, then);
   if (!state.target)
@@ -32,12 +31,12 @@ void store_timer(pointer self, const adopt_messages& timer, const move_callback&
   if (std::exchange(state.moving_to, state.target.address()) != state.target.address())
     self->monitor(state.target);
   // No timeout: a slow target still stores them, and may no longer know that when they come again.
-  move_to_target(self, timer, then, std::nullopt);
+  move_to_target(self, {timer.batch}, then, std::nullopt);
 }
 
 /// A drained broker takes no more timers, and passes on those that it has.
-void store_unless_moved(pointer self, const adopt_messages& timer,
-                        std::vector<broker_handle> unasked, const move_callback& then) {
+void store_unless_moved(pointer self, const deliver_due& timer, std::vector<broker_handle> unasked,
+                        const move_callback& then) {
   constexpr std::int32_t same_key_max = 64;
   const auto drafts = timer.batch.drafts.span();
   const auto key = find_property(check_record(drafts).record.properties, property::unique_key);
@@ -60,7 +59,7 @@ void store_unless_moved(pointer self, const adopt_messages& timer,
 
 } // namespace
 
-caf::result<send_receipt> pass_on(pointer self, const adopt_messages& timer) {
+caf::result<send_receipt> pass_on(pointer self, const deliver_due& timer) {
   auto& state = self->state;
   if (!state.target && !state.keeps_timers)
     return make_error(errc::service_not_available, "the drain target is not available");

@@ -57,7 +57,7 @@ void broadcast_tracker::save(const group_name& group, const client_id& client,
   });
 }
 
-void broadcast_tracker::note_pull(const pull_messages& pull) {
+void broadcast_tracker::note_pull(const local_pull& pull) {
   auto* member = find(pull.group, pull.client);
   if (member == nullptr || !member->topics.contains(pull.topic)) return;
   // An offset beyond the end is from an earlier topic or log.

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "actors/broker/context/broker_context_actor.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
+#include "messages/groups.hpp"
 
 namespace cafmq {
 
@@ -21,7 +23,7 @@ public:
 
   /// Call it after the request was passed to its group.
   void note_join(const join_consumer_group& joined, const caf::actor_addr& sender);
-  void note_pull(const pull_messages& pull);
+  void note_pull(const local_pull& pull);
   /// True: it is a broadcasting member's response to `commit_wanted`, and no offset of its group.
   bool take_report(const commit_offsets& report);
 

@@ -5,6 +5,8 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/protocol/group_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
@@ -13,7 +15,7 @@
 
 namespace cafmq {
 
-const whole_group_handle* consumer_groups::living(const group_name& group) const {
+const consumer_group_handle* consumer_groups::living(const group_name& group) const {
   auto found = entries_.find(group);
   return found == entries_.end() || !found->second.consumers ? nullptr : &found->second.consumers;
 }
@@ -85,12 +87,12 @@ void consumer_groups::loaded(const group_name& group, const caf::expected<group_
   if (known == entries_.end() || !known->second.is_loading) return; // all have ended
   auto& entry = known->second;
   entry.is_loading = false;
-  caf::expected<whole_group_handle> made{caf::error{}};
+  caf::expected<consumer_group_handle> made{caf::error{}};
   if (auto refused = broker_.check_role(service::groups)) {
     made = std::move(refused);
   } else if (stored) {
     note_used_topics(*stored);
-    entry.consumers = caf::actor_cast<whole_group_handle>(ports_.make_consumer_group(*stored));
+    entry.consumers = ports_.make_consumer_group(*stored);
     broker_.actor()->monitor(entry.consumers);
     by_actor_.emplace(entry.consumers.address(), group);
     ports_.admit_watcher(entry.consumers);
@@ -110,6 +112,7 @@ void consumer_groups::loaded(const group_name& group, const caf::expected<group_
 void consumer_groups::note_used_topics(const group_progress& progress) {
   used_.add_queues(progress.group, progress.offsets);
   used_.add_queues(progress.group, progress.owners);
+  used_.add_queues(progress.group, progress.resets);
   for (const auto& one : progress.popped)
     used_.add(progress.group, stored_queue_of(one.queue).topic);
 }
@@ -142,7 +145,7 @@ void consumer_groups::forget_offsets_in(const topic_name& topic) {
     if (entry.consumers)
       broker_.send(entry.consumers, forget_topic{topic});
     else if (entry.is_loading) // behind the commits that wait already
-      entry.waiting.push_back([=, this](const caf::expected<whole_group_handle>& made) {
+      entry.waiting.push_back([=, this](const caf::expected<consumer_group_handle>& made) {
         if (made) broker_.send(*made, forget_topic{topic});
       });
   }
@@ -169,7 +172,7 @@ void consumer_groups::start_in_added_queues(const std::vector<queue_position>& a
 /// A group saves its commits after a delay, so the store may not know yet that it reads a topic.
 void consumer_groups::save_commits_in(const std::set<topic_name>& topics,
                                       const std::function<void()>& then) {
-  std::vector<whole_group_handle> running;
+  std::vector<consumer_group_handle> running;
   for (const auto& topic : topics)
     for (const auto& group : used_.groups_of(topic))
       if (const auto entry = entries_.find(group);
@@ -190,7 +193,7 @@ void consumer_groups::store_starts(const group_name& group,
   broker_.send(broker_.metadata_store(), save_offsets{group, starts});
   if (entry == entries_.end() || !(entry->second.consumers || entry->second.is_loading)) return;
   used_.add_queues(group, starts);
-  with_group(group, [=, this](const caf::expected<whole_group_handle>& actor) {
+  with_group(group, [=, this](const caf::expected<consumer_group_handle>& actor) {
     if (actor) broker_.send(*actor, merge_progress{{{group, starts}}});
   });
 }
@@ -211,7 +214,7 @@ void consumer_groups::merge(const merge_progress& theirs) {
     if (found->second.consumers)
       broker_.send(found->second.consumers, std::move(its));
     else if (found->second.is_loading)
-      found->second.waiting.push_back([=, this](const caf::expected<whole_group_handle>& made) {
+      found->second.waiting.push_back([=, this](const caf::expected<consumer_group_handle>& made) {
         if (made) broker_.send(*made, its);
       });
   }
@@ -243,7 +246,7 @@ void consumer_groups::gather_commits(std::function<void()> then) {
 void consumer_groups::close_from(const group_name& first, const std::function<void()>& then) {
   assert(!broker_.serves_groups());
   constexpr std::size_t groups_per_step = 128;
-  std::vector<std::pair<group_name, whole_group_handle>> step;
+  std::vector<std::pair<group_name, consumer_group_handle>> step;
   for (auto one = entries_.lower_bound(first);
        one != entries_.end() && step.size() < groups_per_step; ++one)
     if (one->second.consumers) step.emplace_back(one->first, one->second.consumers);
@@ -257,7 +260,7 @@ void consumer_groups::close_from(const group_name& first, const std::function<vo
 
 /// Ends the actor, and then calls its entry's `ended`. It waits for a request that fails with the
 /// actor.
-void consumer_groups::close_group(const group_name& group, const whole_group_handle& actor,
+void consumer_groups::close_group(const group_name& group, const consumer_group_handle& actor,
                                   const countdown& open) {
   const auto finish = [=, this] {
     if (const auto entry = entries_.find(group);

@@ -12,7 +12,9 @@
 #include "actors/broker/groups/group_catalog_actor.hpp"
 #include "actors/broker/groups/used_topics.hpp"
 #include "actors/broker/protocol/lock_delay.hpp"
+#include "actors/broker/protocol/read_messages.hpp"
 #include "actors/support/countdown.hpp"
+#include "messages/admin/offset_reset.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -35,7 +37,7 @@ public:
                  group_deleted(delete_group), found_group_actor(find_group_actor),
                  void(group_skipped), void(filters_due), void(unlisted_topic_claimed),
                  void(merge_progress), void(delay_locks)>;
-  using on_actor = std::function<void(const caf::expected<whole_group_handle>&)>;
+  using on_actor = std::function<void(const caf::expected<consumer_group_handle>&)>;
 
   consumer_groups(const broker_context& broker, const group_ports& ports, group_catalog& catalog,
                   broadcast_tracker& broadcasts, group_listener on_listed)
@@ -47,7 +49,7 @@ public:
   requests::behavior_type behavior();
 
   /// Null if the group has no actor now.
-  const whole_group_handle* living(const group_name& group) const;
+  const consumer_group_handle* living(const group_name& group) const;
   /// Gives the group's actor to `go_on`; it is started first if there is none.
   void with_group(const group_name& group, on_actor go_on);
   /// Likewise for the current request: calls `forward(delegator, actor)`.
@@ -57,7 +59,7 @@ public:
   template <class Reply, class Request>
   caf::result<Reply> pass(const Request& request) {
     return pass<Reply>(request,
-                       [request](auto& delegator, const whole_group_handle& group) mutable {
+                       [request](auto& delegator, const consumer_group_handle& group) mutable {
                          return delegator.delegate(group, std::move(request));
                        });
   }
@@ -95,8 +97,8 @@ private:
   using deletion_promise = caf::typed_response_promise<group_deleted>;
 
   struct group_entry {
-    whole_group_handle consumers; ///< null: none yet, or it died
-    bool has_producers = false;   ///< as in `reserve_name`
+    consumer_group_handle consumers; ///< null: none yet, or it died
+    bool has_producers = false;      ///< as in `reserve_name`
     std::optional<caf::actor_clock::time_point> filters_stored{};
     std::optional<std::vector<subscription>> unsaved_filters{}; ///< until `filters_due`
     bool was_joined = false;                                    ///< so `consumers` may have members
@@ -119,7 +121,8 @@ private:
   void save_commits_in(const std::set<topic_name>& topics, const std::function<void()>& then);
   void merge(const merge_progress& theirs);
   void close_from(const group_name& first, const std::function<void()>& then);
-  void close_group(const group_name& group, const whole_group_handle& actor, const countdown& open);
+  void close_group(const group_name& group, const consumer_group_handle& actor,
+                   const countdown& open);
 
   // group_requests_actor.cpp
   caf::result<group_joined> join(const join_consumer_group& request);
@@ -149,9 +152,9 @@ private:
   /// without its offsets, and can be deleted again.
   caf::result<group_deleted> remove(const delete_group& request);
   caf::result<group_deleted> remove_unknown(const delete_group& request);
-  void refuse_members(const delete_group& request, const whole_group_handle& actor,
+  void refuse_members(const delete_group& request, const consumer_group_handle& actor,
                       const confirmation& go_on);
-  void close_and_drop(const delete_group& request, const whole_group_handle& actor,
+  void close_and_drop(const delete_group& request, const consumer_group_handle& actor,
                       deletion_promise promise);
   void drop(const delete_group& request, deletion_promise promise);
 
@@ -178,7 +181,7 @@ caf::result<Reply> consumer_groups::pass(const Request& request, Forward forward
   if (std::ssize(entry.waiting) >= broker_.config().group_members_max)
     return too_many(broker_.config(), "requests waiting for group " + group.value);
   auto promise = broker_.promise<Reply>();
-  await_group(group, [=](const caf::expected<whole_group_handle>& made) mutable {
+  await_group(group, [=](const caf::expected<consumer_group_handle>& made) mutable {
     if (made)
       forward(promise, *made);
     else

@@ -12,13 +12,14 @@
 #include "actors/support/log.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/operations.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq {
 
 namespace {
 
 /// Tools and sessions also read the settings with this request.
-bool is_query(const update_group& change) {
+bool is_query(const local_group_update& change) {
   return change.retry_times_max < 0 && change.consume_enable < 0 && change.consume_orderly < 0
          && !change.settings && change.attributes.empty() && change.request_modes.empty();
 }
@@ -41,9 +42,9 @@ group_catalog::group_catalog(const broker_context& broker, snapshot_worker& list
 group_catalog::requests::behavior_type group_catalog::behavior() {
   return checked_behavior<requests>(
     broker_.while_serving(service::writing, this, &group_catalog::change),
-    [this](const configure_group& request) -> caf::result<group_updated> {
+    [this](const update_group& request) -> caf::result<group_updated> {
       if (auto refused = broker_.check_role(service::writing)) return refused;
-      return change(update_of(request));
+      return change({request});
     },
     broker_.while_serving(service::writing, this, &group_catalog::adopt),
     [this](const get_group_settings& request) { return list(request); },
@@ -70,7 +71,7 @@ caf::result<group_settings_table> group_catalog::list(const get_group_settings& 
 
 group_config group_catalog::config_of(const group_name& group) const {
   const auto* known = find(group);
-  return {known == nullptr ? std::string{} : encode_group_settings(group, *known)};
+  return known == nullptr ? group_config{} : group_config{*known};
 }
 
 void group_catalog::add(const group_name& group) {
@@ -102,7 +103,7 @@ bool group_catalog::remove(const group_name& group, bool keeps_offsets) {
   return was_known;
 }
 
-group_settings group_catalog::settings_before(const update_group& wanted) const {
+group_settings group_catalog::settings_before(const local_group_update& wanted) const {
   const auto* known = find(wanted.group);
   if (known != nullptr && *known != group_settings{}) return *known;
   const auto named = wanted.attributes.find(lane_parent_attribute);
@@ -111,7 +112,7 @@ group_settings group_catalog::settings_before(const update_group& wanted) const 
   return parent == nullptr ? group_settings{} : settings_for_new_lane(*parent);
 }
 
-caf::result<group_updated> group_catalog::change(const update_group& wanted) {
+caf::result<group_updated> group_catalog::change(const local_group_update& wanted) {
   if (auto named = check_name(wanted.group); !named) return named.error();
   const auto* known = find(wanted.group);
   if (known == nullptr && wanted.is_implicit && !broker_.config().auto_create_subscription_group)
@@ -152,7 +153,7 @@ caf::result<group_updated> group_catalog::change(const update_group& wanted) {
 }
 
 /// The group's consumers may have been observed while the settings were being written.
-void group_catalog::apply_settings(const update_group& wanted, group_settings settings) {
+void group_catalog::apply_settings(const local_group_update& wanted, group_settings settings) {
   auto stored = settings_or_default(on_disk_, wanted.group);
   settings.observed = stored.observed;
   if (wanted.consume_orderly == 0) settings.observed.is_ordered = false;
@@ -162,7 +163,7 @@ void group_catalog::apply_settings(const update_group& wanted, group_settings se
 
 caf::result<group_updated> group_catalog::adopt(const adopt_group& moved) {
   if (const auto* known = find(moved.group)) return group_updated{*known};
-  return change(replacement_of(moved.group, {}, decode_group_settings(moved.json)));
+  return change(replacement_of(moved.group, {}, moved.settings));
 }
 
 void group_catalog::store_observed(const group_name& group, const observed_consumers& observed) {

@@ -8,7 +8,11 @@
 #include "actors/broker/context/snapshot_worker_actor.hpp"
 #include "actors/broker/groups/group_ports.hpp"
 #include "actors/broker/groups/send_back_table.hpp"
-#include "messages/admin/group_configuration.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/adoption.hpp"
+#include "messages/gateway_requests.hpp"
+#include "messages/local_group_update.hpp"
+#include "messages/operations.hpp"
 
 namespace cafmq {
 
@@ -17,7 +21,7 @@ namespace cafmq {
 class group_catalog {
 public:
   using requests =
-    typed_handle<group_updated(update_group), group_updated(configure_group),
+    typed_handle<group_updated(local_group_update), group_updated(update_group),
                  group_updated(adopt_group), group_settings_table(get_group_settings),
                  group_config(get_group_config)>;
 
@@ -62,13 +66,13 @@ private:
     std::size_t writes = 0;
   };
 
-  caf::result<group_updated> change(const update_group& wanted);
+  caf::result<group_updated> change(const local_group_update& wanted);
   caf::result<group_updated> adopt(const adopt_group& moved);
   caf::result<group_settings_table> list(const get_group_settings& request);
   group_config config_of(const group_name& group) const;
 
-  group_settings settings_before(const update_group& wanted) const;
-  void apply_settings(const update_group& wanted, group_settings settings);
+  group_settings settings_before(const local_group_update& wanted) const;
+  void apply_settings(const local_group_update& wanted, group_settings settings);
   void set_all(std::map<group_name, group_settings> groups);
   void note_changes(const std::map<group_name, group_settings>& before);
 

@@ -12,7 +12,7 @@ caf::result<group_deleted> consumer_groups::remove(const delete_group& request) 
   if (catalog_.find(request.group) == nullptr) return remove_unknown(request);
   if (auto refused = ports_.lanes().check_deletion(request.group)) return refused;
   auto promise = broker_.promise<group_deleted>();
-  with_group(request.group, [=, this](const caf::expected<whole_group_handle>& made) mutable {
+  with_group(request.group, [=, this](const caf::expected<consumer_group_handle>& made) mutable {
     if (!made) {
       promise.deliver(made.error());
       return;
@@ -42,7 +42,8 @@ caf::result<group_deleted> consumer_groups::remove_unknown(const delete_group& r
 }
 
 /// Goes on without an error when the group has no members, or the deletion is forced.
-void consumer_groups::refuse_members(const delete_group& request, const whole_group_handle& actor,
+void consumer_groups::refuse_members(const delete_group& request,
+                                     const consumer_group_handle& actor,
                                      const confirmation& go_on) {
   if (request.is_forced) return go_on({});
   broker_.request(actor, get_group_summary{})
@@ -58,8 +59,8 @@ void consumer_groups::refuse_members(const delete_group& request, const whole_gr
 
 /// The group had no members a moment ago. The second look counts those that have joined since, and
 /// later ones are refused.
-void consumer_groups::close_and_drop(const delete_group& request, const whole_group_handle& actor,
-                                     deletion_promise promise) {
+void consumer_groups::close_and_drop(const delete_group& request,
+                                     const consumer_group_handle& actor, deletion_promise promise) {
   auto& entry = entries_[request.group];
   if (std::exchange(entry.is_closed, true)) {
     promise.deliver(being_deleted(request.group));

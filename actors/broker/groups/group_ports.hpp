@@ -6,10 +6,12 @@
 #include <set>
 #include <string>
 
-#include "actors/broker/context/whole_handles.hpp"
+#include "actors/broker/protocol/group_handles.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "config/broker_config.hpp"
 #include "messages/errors.hpp"
+#include "messages/group_progress.hpp"
 
 namespace cafmq {
 

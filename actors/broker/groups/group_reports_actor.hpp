@@ -6,6 +6,7 @@
 
 #include "actors/broker/groups/producer_groups_actor.hpp"
 #include "messages/admin/group_list.hpp"
+#include "messages/admin/lane_report.hpp"
 
 namespace cafmq {
 

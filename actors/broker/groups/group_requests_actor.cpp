@@ -4,11 +4,13 @@
 
 #include "actors/broker/groups/consumer_groups_actor.hpp"
 #include "actors/broker/lanes/lane_coordinator_actor.hpp"
+#include "actors/broker/protocol/light_messages.hpp"
 #include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/behavior_actor.hpp"
+#include "messages/local_join.hpp"
 
 namespace cafmq {
 
@@ -40,8 +42,7 @@ caf::result<group_joined> consumer_groups::join(const join_consumer_group& reque
   if (auto refused =
         ports_.lanes().check_member(request.group, request.model == message_model::broadcasting))
     return refused;
-  auto joining = request;
-  joining.notifies_members = settings == nullptr || settings->notifies_members;
+  const local_join joining{request, settings == nullptr || settings->notifies_members};
   const auto sender = broker_.sender();
   auto result = pass<group_joined>(joining);
   const auto entry = entries_.find(request.group);
@@ -67,7 +68,7 @@ void consumer_groups::release(const release_queues& notice) {
   if (const auto* group = living(notice.group)) {
     broker_.actor()->delegate(*group, std::move(kept));
   } else if (catalog_.find(notice.group) != nullptr) {
-    await_group(notice.group, [this, kept](const caf::expected<whole_group_handle>& made) {
+    await_group(notice.group, [this, kept](const caf::expected<consumer_group_handle>& made) {
       if (made) broker_.send(*made, kept);
     });
   }
@@ -143,13 +144,12 @@ caf::result<popped_settled> consumer_groups::settle(settle_popped& request) {
   if (auto refused = ports_.check_lease()) return refused;
   const auto* settings = catalog_.find(request.group);
   if (settings == nullptr) return no_group(broker_.config(), request.group);
-  request.lite_parent = lite_parent_of(*settings);
   for (const auto& receipt : request.receipts) {
     const auto* topic = broker_.open_topic(receipt.queue.topic);
     if (auto missing = check_queue(broker_.config(), topic, receipt.queue.topic, receipt.queue.id))
       return missing;
   }
-  return pass<popped_settled>(request);
+  return pass<popped_settled>(local_settlement{std::move(request), lite_parent_of(*settings)});
 }
 
 caf::result<popped_settled> consumer_groups::reclaim(const reclaim_popped& request) {
@@ -180,7 +180,7 @@ caf::result<offsets_committed> consumer_groups::remove_topic(const remove_group_
 caf::result<found_group_actor> consumer_groups::find_actor(const find_group_actor& request) {
   if (catalog_.find(request.group) == nullptr) return no_group(broker_.config(), request.group);
   auto promise = broker_.promise<found_group_actor>();
-  with_group(request.group, [=](const caf::expected<whole_group_handle>& made) mutable {
+  with_group(request.group, [=](const caf::expected<consumer_group_handle>& made) mutable {
     if (made)
       promise.deliver(found_group_actor{*made});
     else

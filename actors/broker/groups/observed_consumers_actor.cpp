@@ -22,7 +22,7 @@ void consumer_groups::when_known(const group_name& group,
   if (entry == entries_.end() || !entry->second.is_loading
       || std::ssize(entry->second.waiting) > broker_.config().group_members_max)
     return;
-  entry->second.waiting.emplace_back([=, this](const caf::expected<whole_group_handle>& made) {
+  entry->second.waiting.emplace_back([=, this](const caf::expected<consumer_group_handle>& made) {
     if (const auto* known = made ? catalog_.find(group) : nullptr) then(*known);
   });
 }

@@ -10,6 +10,7 @@
 #include "actors/support/log.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -19,8 +20,7 @@ caf::result<group_joined> producer_groups::join(const Join& request) {
   if (auto refused = names_.reserve_name(request.group)) return refused;
   auto& group = groups_[request.group];
   if (!group.actor) {
-    group.actor =
-      caf::actor_cast<whole_producer_group_handle>(ports_.make_producer_group(request.group));
+    group.actor = ports_.make_producer_group(request.group);
     broker_.actor()->monitor(group.actor);
     by_actor_.emplace(group.actor.address(), request.group);
     broker_.send(group.actor, report_when_empty{});
@@ -52,12 +52,12 @@ producer_groups::requests::behavior_type producer_groups::behavior() {
     [this](const producer_group_empty& idle) { end_if_empty(idle); });
 }
 
-whole_producer_group_handle producer_groups::find(const group_name& group) const {
+producer_group_handle producer_groups::find(const group_name& group) const {
   const auto found = groups_.find(group);
-  return found == groups_.end() ? whole_producer_group_handle{} : found->second.actor;
+  return found == groups_.end() ? producer_group_handle{} : found->second.actor;
 }
 
-void producer_groups::pass_replies(const send_batch& batch) const {
+void producer_groups::pass_replies(const local_send& batch) const {
   for_each_record(batch.drafts.span(), [&](const record_view& record) {
     const auto of = [&](std::string_view name) {
       return std::string{find_property(record.properties, name)};

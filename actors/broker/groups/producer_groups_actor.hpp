@@ -6,6 +6,9 @@
 
 #include "actors/broker/groups/consumer_groups_actor.hpp"
 #include "actors/broker/groups/producer_memberships.hpp"
+#include "actors/broker/protocol/producer_group_messages.hpp"
+#include "messages/transaction_checks.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
 
@@ -19,7 +22,7 @@ public:
                  transactions_checked(find_producer), void(producer_group_empty)>;
 
   struct running_group {
-    whole_producer_group_handle actor;
+    producer_group_handle actor;
     std::uint64_t joins = 0; ///< that the actor was given
   };
 
@@ -34,9 +37,9 @@ public:
 
   const std::map<group_name, running_group>& all() const { return groups_; }
   /// Null if the group has no members.
-  whole_producer_group_handle find(const group_name& group) const;
+  producer_group_handle find(const group_name& group) const;
   /// Hands the replies in the batch to the clients that have sent their requests.
-  void pass_replies(const send_batch& batch) const;
+  void pass_replies(const local_send& batch) const;
 
   void end();
   /// False when the dead actor was not a producer group.

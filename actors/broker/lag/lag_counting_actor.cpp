@@ -2,7 +2,9 @@
 #include <utility>
 
 #include "actors/broker/lag/lag_monitor_state_actor.hpp"
+#include "actors/broker/protocol/selection_messages.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::lag_monitoring {
 
@@ -73,9 +75,7 @@ void read_store(pointer self, const std::vector<lag_tracker::planned_scan>& scan
   request.scans.reserve(scans.size());
   for (const auto& one : scans)
     request.scans.push_back(one.scan);
-  using scanner = typed_handle<scanned_selections(scan_selections)>;
-  make_request(self, caf::actor_cast<scanner>(state.parts.cold_reader), caf::infinite,
-               std::move(request))
+  make_request(self, state.parts.cold_reader, caf::infinite, std::move(request))
     .then(learn, [=](const caf::error&) { learn({}); });
 }
 

@@ -199,10 +199,7 @@ encoded_lag_report as_report_of_all(const lag_snapshot& snapshot) {
 
 encoded_lag_report as_report_of_one(const lag_snapshot& snapshot) {
   lag_report report;
-  auto& only = report.groups.emplace_back(*snapshot.groups.front());
-  only.excluded.reserve(only.group.queues.size());
-  for (const auto& queue : only.group.queues)
-    only.excluded.push_back(queue.excluded);
+  report.groups.emplace_back(*snapshot.groups.front());
   return {remoting::encode_native(report)};
 }
 
@@ -283,8 +280,7 @@ inbox::behavior_type lag_monitor_actor(pointer self, lag_monitor_parts parts) {
 namespace cafmq {
 
 lag_monitor_handle spawn_lag_monitor(caf::actor_system& system, lag_monitor_parts parts) {
-  return caf::actor_cast<lag_monitor_handle>(
-    system.spawn(lag_monitoring::lag_monitor_actor, std::move(parts)));
+  return system.spawn(lag_monitoring::lag_monitor_actor, std::move(parts));
 }
 
 } // namespace cafmq

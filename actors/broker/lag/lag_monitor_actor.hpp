@@ -1,8 +1,9 @@
 #pragma once
 
 #include "actors/broker/protocol/lag_messages.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;
@@ -11,7 +12,7 @@ class actor_system;
 namespace cafmq {
 
 struct lag_monitor_parts {
-  lag_host_handle broker; ///< monitored
+  local_broker_handle broker; ///< monitored
   cold_reader_handle cold_reader;
   lag_sources sources; ///< without `topic`
   wall_clock clock;

@@ -43,7 +43,7 @@ struct watched_group {
   group_name name;
   producer_group_handle producers{}; ///< null for a consumer group, which has the following
   lag_group_facts facts{};
-  publishing_group_handle actor{}; ///< null: not found yet
+  consumer_group_handle actor{}; ///< null: not found yet
   std::shared_ptr<const published_group> published{};
   lag_tracker tracker{};
   lag_pointer last{};

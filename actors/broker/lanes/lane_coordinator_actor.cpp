@@ -64,7 +64,7 @@ std::set<group_name> lane_coordinator::refresh(std::set<group_name> groups) {
   return changed;
 }
 
-caf::error lane_coordinator::check_change(const update_group& change,
+caf::error lane_coordinator::check_change(const local_group_update& change,
                                           const group_settings& wanted) const {
   auto* const self = state_.get();
   const auto& group = change.group;
@@ -78,7 +78,7 @@ caf::error lane_coordinator::check_change(const update_group& change,
 }
 
 std::optional<caf::result<group_updated>>
-lane_coordinator::examine_new_lane(const update_group& change, const group_settings& wanted) {
+lane_coordinator::examine_new_lane(const local_group_update& change, const group_settings& wanted) {
   auto* const self = state_.get();
   const auto* known = self->broker.settings_of(change.group);
   // A change with a revision was accepted by another broker, and the lane's consumers may be here.

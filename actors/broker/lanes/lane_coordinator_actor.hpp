@@ -6,10 +6,13 @@
 #include <optional>
 
 #include "actors/broker/context/broker_context_actor.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 #include "actors/broker/shared/published_lanes.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/offset_reset.hpp"
+#include "messages/groups.hpp"
+#include "messages/local_group_update.hpp"
 
 namespace cafmq {
 
@@ -52,10 +55,10 @@ public:
   void apply(const group_name& group, const std::function<void()>& then);
 
   /// Error: invalid_parameter.
-  caf::error check_change(const update_group& change, const group_settings& wanted) const;
+  caf::error check_change(const local_group_update& change, const group_settings& wanted) const;
   /// A group that is in other use must not become a lane. Nothing: the change can go on. Else the
   /// group is examined, and the change is refused or repeated.
-  std::optional<caf::result<group_updated>> examine_new_lane(const update_group& change,
+  std::optional<caf::result<group_updated>> examine_new_lane(const local_group_update& change,
                                                              const group_settings& wanted);
   /// A reset of a parent replays what its lanes have finished, too. Nothing: the reset can go on.
   /// Else the history is changed, and the reset is refused or repeated.
@@ -72,8 +75,8 @@ public:
   void note_grant(const lane_family& family, const group_name& group, const topic_config& topic,
                   const read_policy& policy);
   /// Nothing: the pull takes no part in a handover. Else its response.
-  std::optional<caf::result<pulled_messages>> replay(const family_pointer& family,
-                                                     pull_messages& pull, read_grant& grant);
+  std::optional<caf::result<pulled_messages>> replay(const family_pointer& family, local_pull& pull,
+                                                     read_grant& grant);
   /// Where the group's family can have unfinished messages from before these ends.
   std::vector<get_unfinished> holders_of(const get_unfinished& request) const;
 

@@ -3,6 +3,8 @@
 #include "actors/broker/lanes/lane_state_actor.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::lanes {
 
@@ -20,7 +22,7 @@ settle_popped receipts_for(const group_name& lane, const popped_messages& popped
 /// The broker consumes in the lane's place: it pops, stores the messages in the parent's retry
 /// topic, and acknowledges them. The log has the copies before the lane's progress.
 void move_to_retries(pointer self, const state_pointer& seen, const group_name& parent,
-                     const pop_messages& pop) {
+                     const local_pop& pop) {
   const auto host = self->broker.handle();
   const auto finish = [=](const caf::error& why) {
     auto& lane = seen->groups[pop.group];
@@ -42,11 +44,9 @@ void move_to_retries(pointer self, const state_pointer& seen, const group_name& 
           },
           finish);
     };
-    self->broker
-      .request(host,
-               return_messages{
-                 .group = parent, .records = popped.records, .failures = 0, .is_handover = true})
-      .then([=](const send_receipt&) { settle({}); }, settle);
+    local_return handover{{.group = parent, .records = popped.records, .failures = 0}};
+    handover.is_handover = true;
+    self->broker.request(host, handover).then([=](const send_receipt&) { settle({}); }, settle);
   };
   self->broker.request(host, pop).then(store, finish);
 }
@@ -58,17 +58,17 @@ void begin_move(pointer self, const lane_family& family, const group_name& lane,
   // So little is stored as one batch, which keeps its order.
   const auto bytes_max =
     std::min<std::int64_t>(65'536, self->broker.config().store.mapped_file_size_commit_log / 16);
-  move_to_retries(self, seen, family.parent,
-                  {.group = lane,
-                   .client = {"handover"},
-                   .topic = topic,
-                   .count_max = 256,
-                   .bytes_max = static_cast<std::int32_t>(bytes_max),
-                   .filter = filter,
-                   .from = consume_from::first_offset,
-                   .order = family.is_ordered ? pop_order::in_runs : pop_order::none,
-                   .attempt = handover_attempt,
-                   .is_handover = true});
+  local_pop pop{{.group = lane,
+                 .client = {"handover"},
+                 .topic = topic,
+                 .count_max = 256,
+                 .bytes_max = static_cast<std::int32_t>(bytes_max),
+                 .filter = filter,
+                 .from = consume_from::first_offset,
+                 .order = family.is_ordered ? pop_order::in_runs : pop_order::none,
+                 .attempt = handover_attempt}};
+  pop.is_handover = true;
+  move_to_retries(self, seen, family.parent, pop);
 }
 
 /// The lanes whose members have had their time to commit.

@@ -3,6 +3,7 @@
 #include "actors/broker/lanes/lane_state_actor.hpp"
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/groups.hpp"
 
 namespace cafmq::lanes {
 
@@ -16,7 +17,7 @@ queue_offset last_record_before(const pulled_messages& found, queue_offset end) 
   return last;
 }
 
-pulled_messages move_back(pointer self, const pull_messages& pull, queue_offset to, bool restarts) {
+pulled_messages move_back(pointer self, const local_pull& pull, queue_offset to, bool restarts) {
   auto moved = nothing_yet(pull);
   moved.status = restarts ? pull_status::offset_illegal : pull_status::no_matched_message;
   moved.next = to;
@@ -144,7 +145,7 @@ void lane_coordinator::note_grant(const lane_family& family, const group_name& g
 }
 
 std::optional<caf::result<pulled_messages>>
-lane_coordinator::replay(const family_pointer& family, pull_messages& pull, read_grant& grant) {
+lane_coordinator::replay(const family_pointer& family, local_pull& pull, read_grant& grant) {
   auto* const self = state_.get();
   const auto& replays = state_of(self, *family)->replays;
   const auto known = replays.find({pull.topic, pull.queue});
@@ -162,7 +163,7 @@ lane_coordinator::replay(const family_pointer& family, pull_messages& pull, read
   auto promise = self->broker.promise<pulled_messages>();
   self->broker
     .request(self->ports.reader_of(pull.group),
-             granted<pull_messages>{pull, std::make_shared<const read_grant>(std::move(grant))})
+             granted<local_pull>{pull, std::make_shared<const read_grant>(std::move(grant))})
     .then(
       [=, from = pull.from](pulled_messages& found) mutable {
         replay->delivered(who, from, lanes::last_record_before(found, replay->end()), found.next);

@@ -5,6 +5,7 @@
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq::lanes {
 
@@ -40,8 +41,8 @@ void end_lane_round(pointer self, const round_pointer& round, const caf::error& 
 void store_history(pointer self, const round_pointer& round) {
   if (!is_current(self, *round) || round->history == round->family->history)
     return end_lane_round(self, round);
-  const update_group change{.group = round->family->parent,
-                            .lane_history = encode_lane_history(round->history)};
+  local_group_update change{{round->family->parent}};
+  change.lane_history = encode_lane_history(round->history);
   self->broker.request(self->broker.handle(), change)
     .then([=](const group_updated&) { end_lane_round(self, round); },
           [=](const caf::error& why) { end_lane_round(self, round, why); });
@@ -53,7 +54,7 @@ void store_behind_progress(pointer self, const round_pointer& round) {
   const auto fail = [=](const caf::error& why) { end_lane_round(self, round, why); };
   self->broker.with_group(parent, [=](const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
-    self->broker.request(caf::actor_cast<ordered_group_handle>(*group), get_unfinished{})
+    self->broker.request(*group, get_unfinished{})
       .then([=](const unfinished_messages&) { store_history(self, round); }, fail);
   });
 }
@@ -277,8 +278,7 @@ void describe_next(pointer self, const round_pointer& round) {
   self->broker.with_group(name, [=](const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
     if (name != round->family->parent)
-      self->broker.send(caf::actor_cast<ordered_group_handle>(*group),
-                        preparation_of(self, *round, name));
+      self->broker.send(*group, preparation_of(self, *round, name));
     self->broker.request(*group, describe_group{name, is_handing_over})
       .then(
         [=](group_description& found) {

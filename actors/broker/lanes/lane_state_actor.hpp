@@ -4,7 +4,6 @@
 #include "actors/broker/lanes/lane_progress.hpp"
 #include "actors/broker/lanes/lane_replay.hpp"
 #include "actors/broker/lanes/lane_table.hpp"
-#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/rules/definition_rules.hpp"
 
 // lane_coordinator_actor.cpp has the checks, lane_reads_actor.cpp watches the reads,

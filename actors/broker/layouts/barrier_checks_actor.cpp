@@ -30,7 +30,7 @@ void ask_unfinished(pointer self, const get_unfinished& request, const on_unfini
   if (!self->broker.serves_groups()) return then({true});
   self->broker.with_group(request.group, [=](const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
-    self->broker.request(caf::actor_cast<ordered_group_handle>(*group), request)
+    self->broker.request(*group, request)
       .then([=](const unfinished_messages& found) { then(found); }, fail);
   });
 }

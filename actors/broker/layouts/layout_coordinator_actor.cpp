@@ -9,6 +9,8 @@
 #include "actors/support/log.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::layouts {
 
@@ -262,7 +264,7 @@ void layout_coordinator::check_settled(const std::function<void(bool)>& then) {
   layouts::check_settled_from(state_.get(), {}, then);
 }
 
-caf::error layout_coordinator::check_send(const send_batch& batch) {
+caf::error layout_coordinator::check_send(const local_send& batch) {
   auto* const self = state_.get();
   if (batch.layout == 0) return {};
   const auto topic = find_ordered(self, batch.topic);

@@ -5,8 +5,10 @@
 #include <memory>
 
 #include "actors/broker/context/broker_peers_actor.hpp"
+#include "actors/broker/protocol/group_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 #include "actors/broker/shared/load.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
@@ -61,7 +63,7 @@ public:
   /// Whether the other brokers have adopted this one's present share of each topic.
   void check_settled(const std::function<void(bool)>& then);
   /// A layout error, unless the sender has used the agreed layout or none.
-  caf::error check_send(const send_batch& batch);
+  caf::error check_send(const local_send& batch);
 
   caf::result<layout_report> report(const get_layout& request);
   caf::result<unfinished_messages> check(const check_barrier& request);

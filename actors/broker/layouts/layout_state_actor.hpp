@@ -8,7 +8,6 @@
 
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_round.hpp"
-#include "actors/broker/protocol/group_messages.hpp"
 
 // layout_coordinator_actor.cpp agrees on layouts, and barrier_checks_actor.cpp finds the messages
 // that a barrier waits for.

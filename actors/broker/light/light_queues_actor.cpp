@@ -12,7 +12,10 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/local_send.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::light_pulls {
 
@@ -30,7 +33,7 @@ namespace {
 using time_point = caf::actor_clock::time_point;
 
 struct waiting_pull {
-  pull_messages request;
+  local_pull request;
   caf::typed_response_promise<pulled_messages> promise;
 };
 
@@ -43,11 +46,11 @@ struct light_queues_state {
   time_point reminder = time_point::max(); ///< the earliest one
 };
 
-using inbox = extended_handle<message_queue_handle, void(end_waits), void(end_waiting_pulls)>;
+using inbox = extended_handle<message_queue_handle, void(end_waits)>;
 using pointer = inbox::stateful_pointer<light_queues_state>;
 
 /// Whether a read would say more than that nothing is new.
-bool has_response(const store_view& view, const pull_messages& pull) {
+bool has_response(const store_view& view, const local_pull& pull) {
   const local_queue queue{pull.topic, pull.queue};
   return pull.from < view.shown_max(queue)
          || pull.from > view.first_rewritten(queue, pull.history.log_epoch);
@@ -65,7 +68,7 @@ void remind(pointer self) {
   self->delayed_send(self, state.reminder - self->clock().now(), end_waits{});
 }
 
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+caf::result<pulled_messages> take_pull(pointer self, local_pull& pull) {
   auto& state = self->state;
   if (pull.suspend.count() <= 0 || has_response(*state.parts.view, pull))
     return self->delegate(state.parts.cold_reader, std::move(pull));
@@ -107,9 +110,9 @@ inbox::behavior_type light_queues_actor(pointer self, light_queues_parts parts) 
   self->send(to->commit_log, watch_queue{all_light_queues()});
   return {
     // Only what has waited for an ordinary topic with such a name, from before enableLmq.
-    [=](send_batch& batch) { return self->delegate(to->commit_log, std::move(batch)); },
-    [=](send_oneway& oneway) { self->send(to->commit_log, std::move(oneway)); },
-    [=](pull_messages& pull) { return take_pull(self, pull); },
+    [=](local_send& batch) { return self->delegate(to->commit_log, std::move(batch)); },
+    [=](local_oneway& oneway) { self->send(to->commit_log, std::move(oneway)); },
+    [=](local_pull& pull) { return take_pull(self, pull); },
     [=](const get_queue_bounds& query) { return self->delegate(to->cold_reader, query); },
     [=](const search_offset& query) { return self->delegate(to->cold_reader, query); },
     [=](const queue_advanced& grown) { wake(self, grown.max); },
@@ -135,8 +138,7 @@ namespace cafmq {
 
 message_queue_handle spawn_light_queues(caf::actor_system& system, light_queues_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<message_queue_handle>(
-    spawn_in(home, system, light_pulls::light_queues_actor, std::move(parts)));
+  return spawn_in(home, system, light_pulls::light_queues_actor, std::move(parts));
 }
 
 } // namespace cafmq

@@ -2,8 +2,8 @@
 
 #include <memory>
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/store/store_view.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

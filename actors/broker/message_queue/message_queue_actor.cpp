@@ -14,7 +14,12 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/controlling.hpp"
+#include "messages/local_send.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::queue {
 
@@ -30,7 +35,7 @@ namespace cafmq {
 namespace {
 
 using queue::check_deadlines;
-using inbox = extended_handle<message_queue_handle, void(check_deadlines), void(end_waiting_pulls)>;
+using inbox = extended_handle<message_queue_handle, void(check_deadlines)>;
 using pull_promise = caf::typed_response_promise<pulled_messages>;
 
 struct waiting_client {
@@ -55,7 +60,7 @@ struct message_queue_state {
 using pointer = inbox::stateful_pointer<message_queue_state>;
 
 /// nullopt: the disk would have to be asked.
-std::optional<pulled_messages> read(pointer self, const pull_messages& pull) {
+std::optional<pulled_messages> read(pointer self, const local_pull& pull) {
   auto& state = self->state;
   auto result = state.parts.read(pull);
   if (!result) return result;
@@ -84,9 +89,7 @@ void hand_over(pointer self, pull_wait_list::ticket id, const pull_reader_handle
   take_promise(self, id).delegate(reader, std::move(pull));
 }
 
-pull_reader_handle cold_reader_of(pointer self) {
-  return caf::actor_cast<pull_reader_handle>(self->state.parts.cold_reader);
-}
+pull_reader_handle cold_reader_of(pointer self) { return self->state.parts.cold_reader; }
 
 /// Reminders cannot be taken back, so one is only added where it is the earliest.
 void remind(pointer self) {
@@ -99,14 +102,14 @@ void remind(pointer self) {
 
 /// Whether the pull's offset belongs to an earlier topic of this name; the store, which answers for
 /// the life of the log, is told of the present topic.
-bool is_of_former_topic(const message_queue_state& state, pull_messages& pull) {
+bool is_of_former_topic(const message_queue_state& state, local_pull& pull) {
   const auto created = state.parts.topic_created;
   const auto known = std::exchange(pull.history.topic_created, created);
   return known != 0 && created != 0 && known != created;
 }
 
 /// Nothing of the new topic was seen yet: its consumer begins at its first message.
-std::optional<pulled_messages> begin_again(pointer self, pull_messages& pull) {
+std::optional<pulled_messages> begin_again(pointer self, local_pull& pull) {
   pull.from = {-1}; // the answer to an offset that cannot be says where the queue begins
   pull.history.log_epoch = 0;
   auto result = read(self, pull);
@@ -114,7 +117,7 @@ std::optional<pulled_messages> begin_again(pointer self, pull_messages& pull) {
   return result;
 }
 
-pulled_messages nothing_for(const message_queue_state& state, const pull_messages& pull) {
+pulled_messages nothing_for(const message_queue_state& state, const local_pull& pull) {
   pulled_messages empty;
   empty.next = pull.from;
   empty.min = state.min;
@@ -123,7 +126,7 @@ pulled_messages nothing_for(const message_queue_state& state, const pull_message
   return empty;
 }
 
-caf::result<pulled_messages> take_pull(pointer self, pull_messages& pull) {
+caf::result<pulled_messages> take_pull(pointer self, local_pull& pull) {
   auto& state = self->state;
   if (is_of_former_topic(state, pull))
     if (auto start = begin_again(self, pull)) return std::move(*start);
@@ -225,21 +228,21 @@ void stop(pointer self, caf::error why) {
   self->quit(std::move(why));
 }
 
-inbox::behavior_type message_queue_actor(pointer self, const broker_config& config,
+inbox::behavior_type message_queue_actor(pointer self, std::size_t waiting_pulls_max,
                                          message_queue_parts parts) {
   make_safe(self);
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
   auto& state = self->state;
   state.parts = std::move(parts);
   if (state.parts.counters) state.meter = state.parts.counters->topics.of(state.parts.queue.topic);
-  state.waiting = pull_wait_list{static_cast<std::size_t>(config.pull_requests_waiting_max)};
+  state.waiting = pull_wait_list{waiting_pulls_max};
   self->send(state.parts.commit_log, watch_queue{state.parts.queue});
   return {
-    [=](send_batch& batch) {
+    [=](local_send& batch) {
       return self->delegate(self->state.parts.commit_log, std::move(batch));
     },
-    [=](send_oneway& oneway) { self->send(self->state.parts.commit_log, std::move(oneway)); },
-    [=](pull_messages& pull) { return take_pull(self, pull); },
+    [=](local_oneway& oneway) { self->send(self->state.parts.commit_log, std::move(oneway)); },
+    [=](local_pull& pull) { return take_pull(self, pull); },
     [=](const get_queue_bounds& query) {
       return self->delegate(self->state.parts.cold_reader, query);
     },
@@ -262,11 +265,10 @@ inbox::behavior_type message_queue_actor(pointer self, const broker_config& conf
 
 } // namespace
 
-message_queue_handle spawn_message_queue(caf::actor_system& system, const broker_config& config,
+message_queue_handle spawn_message_queue(caf::actor_system& system, std::size_t waiting_pulls_max,
                                          message_queue_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<message_queue_handle>(
-    spawn_in(home, system, message_queue_actor, config, std::move(parts)));
+  return spawn_in(home, system, message_queue_actor, waiting_pulls_max, std::move(parts));
 }
 
 } // namespace cafmq

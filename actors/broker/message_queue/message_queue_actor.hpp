@@ -6,7 +6,6 @@
 
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/broker/shared/load.hpp"
-#include "config/broker_config.hpp"
 
 namespace caf {
 class actor_system;
@@ -19,7 +18,7 @@ struct message_queue_parts {
   local_queue queue;
   /// Answers a pull of this queue from the store, as if it could not wait; nullopt where that would
   /// read from a disk, which is the cold reader's part. Called where the actor runs.
-  std::function<std::optional<pulled_messages>(const pull_messages&)> read;
+  std::function<std::optional<pulled_messages>(const local_pull&)> read;
   commit_log_handle commit_log;
   cold_reader_handle cold_reader;
   std::shared_ptr<broker_counters> counters;
@@ -39,7 +38,7 @@ struct message_queue_parts {
 /// A waiting pull whose client died is not noticed; it costs one read in vain, and goes at its
 /// deadline, at the latest after longPollingMaxMs. To monitor each sender would cost two messages
 /// across nodes a pull.
-message_queue_handle spawn_message_queue(caf::actor_system& system, const broker_config& config,
+message_queue_handle spawn_message_queue(caf::actor_system& system, std::size_t waiting_pulls_max,
                                          message_queue_parts parts);
 
 } // namespace cafmq

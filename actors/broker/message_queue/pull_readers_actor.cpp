@@ -16,7 +16,7 @@ pull_reader_handle::behavior_type pull_reader_actor(pull_reader_handle::pointer 
                                                     const pull_reader_parts& parts) {
   make_safe(self);
   return {
-    [=](pull_messages& pull) -> caf::result<pulled_messages> {
+    [=](local_pull& pull) -> caf::result<pulled_messages> {
       auto found = parts.read(pull);
       if (!found) return self->delegate(parts.cold_reader, std::move(pull));
       if (const auto& counters = parts.counters)

@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;
@@ -16,7 +16,7 @@ class execution_unit;
 namespace cafmq {
 
 /// Answers a pull at once, from memory or through the cold reader.
-using pull_reader_handle = typed_handle<pulled_messages(pull_messages)>;
+using pull_reader_handle = typed_handle<pulled_messages(local_pull)>;
 
 /// An event loop of client connections.
 struct reader_place {
@@ -26,7 +26,7 @@ struct reader_place {
 
 struct pull_reader_parts {
   /// As in `message_queue_parts`.
-  std::function<std::optional<pulled_messages>(const pull_messages&)> read;
+  std::function<std::optional<pulled_messages>(const local_pull&)> read;
   cold_reader_handle cold_reader;
   std::shared_ptr<broker_counters> counters; ///< null: not counted
 };

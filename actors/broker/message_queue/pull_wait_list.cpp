@@ -7,7 +7,7 @@
 
 namespace cafmq {
 
-caf::expected<pull_wait_list::parked> pull_wait_list::park(pull_messages pull, time_point now) {
+caf::expected<pull_wait_list::parked> pull_wait_list::park(local_pull pull, time_point now) {
   parked result;
   client_key client{pull.group, pull.client};
   if (auto earlier = by_client_.find(client); earlier != by_client_.end()) {
@@ -59,7 +59,7 @@ void pull_wait_list::pass(ticket id, queue_offset next, time_point now) {
   what.deadline = deadline;
 }
 
-pull_messages pull_wait_list::take(ticket id) {
+local_pull pull_wait_list::take(ticket id) {
   auto found = waiting_.find(id);
   auto pull = std::move(found->second.pull);
   deadlines_.erase({found->second.deadline, id});

@@ -10,7 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "messages/consuming.hpp"
+#include "messages/ids.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 
@@ -32,10 +33,10 @@ public:
   struct parked {
     ticket id = 0;
     /// The client's earlier pull, which is out now and to be answered empty.
-    std::optional<std::pair<ticket, pull_messages>> replaced;
+    std::optional<std::pair<ticket, local_pull>> replaced;
   };
   /// Lets `pull` wait for its suspend time. Error: system_busy beyond `waiting_max`.
-  caf::expected<parked> park(pull_messages pull, time_point now);
+  caf::expected<parked> park(local_pull pull, time_point now);
 
   /// Pulls that can go on, because the queue has messages at their offset now; oldest first.
   std::vector<ticket> reached(queue_offset max) const;
@@ -44,20 +45,20 @@ public:
   std::vector<ticket> due(time_point now) const;
   std::optional<time_point> next_deadline() const;
 
-  const pull_messages& at(ticket id) const { return waiting_.at(id).pull; }
+  const local_pull& at(ticket id) const { return waiting_.at(id).pull; }
 
   /// Everything before `next` was looked at and refused by the filter: goes on waiting from there.
   void pass(ticket id, queue_offset next, time_point now);
   bool has_passed(ticket id) const { return waiting_.at(id).has_passed; }
 
   /// Takes a pull out to answer it.
-  pull_messages take(ticket id);
+  local_pull take(ticket id);
 
   std::size_t size() const { return waiting_.size(); }
 
 private:
   struct entry {
-    pull_messages pull;
+    local_pull pull;
     time_point deadline;
     bool has_passed = false;
   };

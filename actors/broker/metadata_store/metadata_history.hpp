@@ -14,7 +14,7 @@ namespace cafmq {
 ///
 /// They are *exact* if a replay of the log gives them. A master whose tables are not appends a
 /// snapshot, and a slave replays its log. They are *foreign* if they come from a program that does
-/// not write the log, such as an earlier release: the log is then older than they are.
+/// not write the log, such as Apache's broker: the log is then older than they are.
 class metadata_history {
 public:
   /// Changes in the log up to this size are not worth a snapshot.
@@ -41,7 +41,7 @@ public:
   void note(metadata_entry entry);
   /// They were changed in another way.
   void note_unlogged();
-  /// They were changed as a master of an earlier release has said.
+  /// They were replaced by the foreign ones of another replica.
   void note_foreign();
 
   // -- a master -----------------------------------------------------------------------------------

@@ -1,7 +1,6 @@
 #include <caf/actor_cast.hpp>
 #include <utility>
 
-#include "actors/broker/metadata_store/legacy/metadata_copying_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_state_actor.hpp"
 #include "actors/rules/confirmation.hpp"
 #include "actors/support/log.hpp"
@@ -21,9 +20,7 @@ constexpr std::chrono::milliseconds append_interval{20};
 constexpr std::chrono::milliseconds append_retry_interval{1'000};
 constexpr std::size_t early_followers_max = 100;
 
-metadata_writer_handle writer_of(pointer self) {
-  return caf::actor_cast<metadata_writer_handle>(self->state.parts.commit_log);
-}
+commit_log_handle writer_of(pointer self) { return self->state.parts.commit_log; }
 
 void note_applied(pointer self, const metadata_entry& entry) {
   auto& parts = self->state.parts;
@@ -37,13 +34,11 @@ void note_applied(pointer self, const metadata_entry& entry) {
                  && !std::holds_alternative<cut_changes>(entry))
     parts.checkpoints.note_changed(changed_file::offsets);
   if (parts.tables.take_offsets_to_save()) parts.checkpoints.note_changed(changed_file::offsets);
-  entry_applied(self, entry);
 }
 
 void note_replayed(pointer self) {
   for (const auto which : checkpoint_files::all)
     self->state.parts.checkpoints.note_changed(which);
-  tables_replaced(self);
 }
 
 void schedule_append(pointer self) {
@@ -179,7 +174,6 @@ void define(pointer self, const metadata_entry& entry, const flush_waiter& then)
       // It stands even if the sync fails. `confirm` says so to an operator.
       return after_flush(self, [=](const caf::error&) { then({}); });
     }
-    entry_applied(self, entry);
     parts.history.note_unlogged();
     schedule_append(self);
     if (changes_offsets) flush(self); // the two files disagree until then
@@ -187,12 +181,10 @@ void define(pointer self, const metadata_entry& entry, const flush_waiter& then)
   });
 }
 
-void note_unlogged(pointer self, const std::vector<group_name>& groups) {
+void note_unlogged(pointer self) {
   auto& parts = self->state.parts;
   parts.checkpoints.note_changed(changed_file::offsets);
   parts.history.note_unlogged();
-  for (const auto& group : groups)
-    progress_changed(self, group);
   schedule_append(self);
 }
 
@@ -203,7 +195,7 @@ void append_due(pointer self, const std::function<void()>& then) {
 void keep_epoch(pointer self) {
   auto& parts = self->state.parts;
   if (parts.past.epoch() != parts.tables.log_epoch() && parts.tables.settle(parts.past) > 0)
-    note_unlogged(self, parts.tables.known_groups());
+    note_unlogged(self);
 }
 
 void announce_tables(pointer self) {
@@ -244,7 +236,7 @@ metadata_role_changed take_role(pointer self, metadata_role role) {
   auto& state = self->state;
   auto& parts = state.parts;
   const bool is_first = !state.listener;
-  state.listener = caf::actor_cast<metadata_listener_handle>(self->current_sender());
+  state.listener = caf::actor_cast<local_broker_handle>(self->current_sender());
   state.is_handing_over = false;
   const auto former = std::exchange(state.role, role);
   if (former == metadata_role::following && role != former) apply_rest(self);
@@ -270,7 +262,6 @@ metadata_role_changed take_role(pointer self, metadata_role role) {
 caf::result<log_description> describe(pointer self, const describe_log& request) {
   auto& state = self->state;
   if (request.follower == 0) return description_of(state.parts);
-  forget_member(self, request.follower);
   if (state.role == metadata_role::leading) return admit_follower(self);
   // The log source lets slaves in a moment before the broker leads.
   if (state.early_followers.size() >= early_followers_max) refuse_early_followers(self);

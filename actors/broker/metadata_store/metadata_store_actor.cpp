@@ -5,9 +5,16 @@
 #include <functional>
 #include <utility>
 
-#include "actors/broker/metadata_store/legacy/metadata_copying_actor.hpp"
+#include "actors/broker/protocol/epoch_record.hpp"
+#include "actors/broker/protocol/light_messages.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
+#include "actors/broker/protocol/retention_messages.hpp"
+#include "actors/broker/protocol/site_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/groups.hpp"
+#include "messages/operations.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -18,9 +25,7 @@ using namespace metadata_store;
 caf::result<metadata_saved> save_topic_table(pointer self, const topic_changes& changes) {
   auto promise = self->make_response_promise<metadata_saved>();
   note_added_queues(self, changes);
-  define(self, changes, [=](const caf::error& problem) {
-    problem ? answer(promise, problem) : await_topics(self, promise);
-  });
+  define(self, changes, [=](const caf::error& problem) { answer(promise, problem); });
   return promise;
 }
 
@@ -93,7 +98,7 @@ caf::result<metadata_saved> merge(pointer self, const merge_progress& theirs) {
   keep_epoch(self);
   const auto changed = parts.tables.merge(theirs, parts.past);
   if (changed.empty()) return metadata_saved{};
-  note_unlogged(self, changed);
+  note_unlogged(self);
   return flush_all(self);
 }
 
@@ -104,7 +109,7 @@ caf::result<retention_facts> facts_for(pointer self, const get_consumer_position
   constexpr std::size_t slice_budget = 500;
   auto promise = self->make_response_promise<retention_facts>();
   if (auto next = self->state.parts.tables.index_progress(request.resume_at, slice_budget)) {
-    promise.delegate(caf::actor_cast<position_source_handle>(self),
+    promise.delegate(metadata_store_handle{self},
                      get_consumer_positions{request.expires_before, std::move(*next)});
     return promise;
   }
@@ -144,11 +149,11 @@ void save_broadcaster(pointer self, const save_broadcast_member& joined) {
 }
 
 /// The successor gets what has gathered with the log. What follows would only be truncated.
-caf::result<copy_complete> hand_over_to(pointer self, std::int64_t member) {
+caf::result<copy_complete> stop_appending(pointer self) {
   auto promise = self->make_response_promise<copy_complete>();
-  append_due(self, [=] {
+  append_due(self, [=]() mutable {
     self->state.is_handing_over = true;
-    await_member(self, member, promise);
+    promise.deliver(copy_complete{});
   });
   return promise;
 }
@@ -235,7 +240,6 @@ void begin(pointer self, metadata_store_parts parts) {
   self->set_exit_handler([=](caf::exit_msg& message) {
     if (self->state.ending) return;
     self->state.ending = std::move(message.reason);
-    end_copies(self);
     refuse_early_followers(self);
     save_groups(self);
     flush(self); // and ends
@@ -244,7 +248,6 @@ void begin(pointer self, metadata_store_parts parts) {
   self->state.started_at = self->state.parts.clock();
   if (self->state.parts.is_new_identity)
     write_identity(self->state.parts.files, self->state.parts.identity);
-  begin_copies(self);
   self->delayed_send(self, self->state.parts.flush_interval, write_offsets{});
 }
 
@@ -269,9 +272,9 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const set_group& request) { return write_group(self, request); },
     [=](const drop_group& request) { return drop(self, request); },
     [=](const flush_metadata&) { return flush_all(self); },
-    [=](const copy_metadata& request) { return copy(self, request); },
-    [=](const take_metadata& request) { return take(self, request.copy); },
-    [=](const await_copy& request) { return hand_over_to(self, request.member); },
+    [=](copy_metadata) { return copy_tables(self); },
+    [=](const take_metadata& request) { return take_tables(self, request.copy); },
+    [=](const await_copy&) { return stop_appending(self); },
     [=](save_owners& changed) { change(self, std::move(changed)); },
     [=](const save_popped& all) { change(self, parts->tables.changes_to(all, parts->clock())); },
     [=](const get_all_progress&) { return all_progress{settled_tables(self).progress()}; },
@@ -310,9 +313,6 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
       self->state.is_append_scheduled = false;
       append_due(self, [] {});
     },
-    [=](tell_news) { tell_waiting(self); },
-    [=](const end_waiting& reminder) { end_wait(self, reminder); },
-    [=](const end_topic_wait& reminder) { give_up_slaves(self, reminder); },
     [=](const get_consumer_positions& request) { return facts_for(self, request); },
   };
 }
@@ -322,10 +322,8 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
 metadata_store_handle spawn_metadata_store(caf::actor_system& system, placement where,
                                            metadata_store_parts parts) {
   if (where == placement::own_thread)
-    return caf::actor_cast<metadata_store_handle>(
-      system.spawn<caf::detached>(metadata_store_actor, std::move(parts)));
-  return caf::actor_cast<metadata_store_handle>(
-    system.spawn(metadata_store_actor, std::move(parts)));
+    return system.spawn<caf::detached>(metadata_store_actor, std::move(parts));
+  return system.spawn(metadata_store_actor, std::move(parts));
 }
 
 } // namespace cafmq

@@ -4,8 +4,9 @@
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "actors/broker/metadata_store/metadata_history.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -11,16 +11,14 @@
 #include <set>
 #include <vector>
 
-#include "actors/broker/metadata_store/legacy/copy_state_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
-#include "actors/broker/protocol/epoch_record.hpp"
-#include "actors/broker/protocol/light_messages.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
-#include "actors/broker/protocol/site_messages.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/operations.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::metadata_store {
 
@@ -37,28 +35,19 @@ CAFMQ_LOCAL_MESSAGE(cafmq::metadata_store::append_changes)
 
 namespace cafmq::metadata_store {
 
-using inbox =
-  extended_handle<metadata_store_handle::extend_with<metadata_history_handle>, void(write_offsets),
-                  void(write_groups), void(append_changes), void(tell_news), void(end_waiting),
-                  void(end_topic_wait), retention_facts(get_consumer_positions),
-                  offsets_committed(save_light_offsets), committed_offsets(look_up_offsets),
-                  void(append_epoch_record), void(expect_lossy_cut), void(save_checked_reader),
-                  metadata_saved(save_site_role), void(save_broadcast_member),
-                  broadcast_members(load_broadcast_members), all_progress(get_topic_progress),
-                  broadcast_member_list(list_broadcast_members),
-                  broadcast_start_checked(check_broadcast_start), void(add_broadcast_queues)>;
+using inbox = extended_handle<metadata_store_handle, void(write_offsets), void(write_groups),
+                              void(append_changes)>;
 using saved_promise = caf::typed_response_promise<metadata_saved>;
 /// What happens when offsets are on the disk, or could not be written.
 using flush_waiter = std::function<void(const caf::error&)>;
 
 /// The inside of the metadata store. metadata_store_actor.cpp takes the changes,
-/// metadata_log_actor.cpp appends them or follows the log, checkpoint_writer_actor.cpp writes the
-/// files, and legacy/ serves replicas of earlier releases.
+/// metadata_log_actor.cpp appends them or follows the log, and checkpoint_writer_actor.cpp writes
+/// the files.
 struct metadata_store_state {
   static inline const char* name = "metadata_store";
 
   metadata_store_parts parts;
-  copy_state copies;
   /// Of all light groups; counted again at most once in a flush interval.
   std::optional<std::size_t> light_offsets;
   std::deque<check_broadcast_start> broadcast_starts; ///< in new topics
@@ -66,8 +55,8 @@ struct metadata_store_state {
   std::shared_ptr<const topic_policies> policies; ///< as retention got them last
 
   metadata_role role = metadata_role::following;
-  metadata_listener_handle listener; ///< the broker; null until it has named the role
-  bool is_appending = false;         ///< no other message is handled meanwhile
+  local_broker_handle listener; ///< the broker; null until it has named the role
+  bool is_appending = false;    ///< no other message is handled meanwhile
   std::deque<std::function<void()>> next_appends;
   bool expects_lossy_cut = false;
   bool is_append_scheduled = false;
@@ -103,8 +92,8 @@ void mark_epoch(pointer self);
 void save_reader(pointer self, const checked_reader& reader);
 /// Stores a change of topics or groups, and applies it only then. Error: io_error.
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then);
-/// The tables were changed without an entry, in the progress of these groups.
-void note_unlogged(pointer self, const std::vector<group_name>& groups);
+/// The progress of groups was changed without an entry.
+void note_unlogged(pointer self);
 /// Appends what is due. `then` follows also if the log has refused it.
 void append_due(pointer self, const std::function<void()>& then);
 /// The log may have begun a new epoch since: offsets that counted lost messages are set back.
@@ -127,6 +116,11 @@ broadcast_member_list all_broadcasters(pointer self);
 void note_added_queues(pointer self, const topic_changes& changes);
 void note_added_queues(pointer self, const add_broadcast_queues& request);
 broadcast_start_checked check_start(pointer self, const check_broadcast_start& request);
+
+// -- metadata_copy_actor.cpp ----------------------------------------------------------------------
+
+metadata_copy copy_tables(pointer self);
+caf::result<metadata_taken> take_tables(pointer self, const metadata_copy& copy);
 
 // -- checkpoint_writer_actor.cpp ------------------------------------------------------------------
 

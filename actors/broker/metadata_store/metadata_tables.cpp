@@ -35,7 +35,7 @@ metadata_tables::metadata_tables(topics_document topics, offsets_document offset
       popped_(std::move(offsets.popped)), offsets_created_(std::move(offsets.topics_created)),
       log_id_(std::move(offsets.log_id)), settings_{std::move(offsets.shared_settings)} {
   for (const auto& [group, owners] : take_saved_locks(offsets_others_, offsets_version_))
-    set_owners({group, owners});
+    set_owners(owners);
   for (auto& [owner, queues] : offsets.offsets) {
     offsets_[owner.group][owner.topic] = std::move(queues);
     readers_.add(owner.group, owner.topic);
@@ -150,11 +150,13 @@ bool metadata_tables::set_offsets(const save_offsets& changed) {
 
 bool metadata_tables::set_owners(const save_owners& changed) {
   auto& known = owners_[changed.group];
-  const auto is_changed = known != changed.owners;
-  known = changed.owners;
-  for (const auto& one : known)
+  const auto is_changed = known.owners != changed.owners || known.resets != changed.resets;
+  known = changed;
+  for (const auto& one : known.owners)
     readers_.add(changed.group, one.queue.topic);
-  if (known.empty()) owners_.erase(changed.group);
+  for (const auto& one : known.resets)
+    readers_.add(changed.group, one.queue.topic);
+  if (known.owners.empty() && known.resets.empty()) owners_.erase(changed.group);
   if (is_changed) unindexed_.insert(changed.group);
   return is_changed;
 }
@@ -185,9 +187,10 @@ bool metadata_tables::forget(const forget_offsets& what) {
       dropped += found->second.erase(what.topic);
     const auto owners = owners_.find(group);
     if (owners == owners_.end()) continue;
-    dropped += std::erase_if(owners->second, [&](const auto& one) {
-      return one.queue.topic == what.topic && !one.is_locked;
-    });
+    const auto is_in_topic = [&](const auto& one) { return one.queue.topic == what.topic; };
+    const auto is_void = [&](const queue_owner& one) { return is_in_topic(one) && !one.is_locked; };
+    dropped += std::erase_if(owners->second.owners, is_void)
+               + std::erase_if(owners->second.resets, is_in_topic);
     if (owners->second.empty()) owners_.erase(owners);
   }
   readers_.remove(what.topic);
@@ -242,7 +245,10 @@ std::vector<queue_position> metadata_tables::offsets_of(const group_name& group)
 
 group_progress metadata_tables::progress_of(const group_name& group) const {
   group_progress result{group, offsets_of(group)};
-  if (auto found = owners_.find(group); found != owners_.end()) result.owners = found->second;
+  if (auto found = owners_.find(group); found != owners_.end()) {
+    result.owners = found->second.owners;
+    result.resets = found->second.resets;
+  }
   if (auto found = popped_.find(group); found != popped_.end()) result.popped = found->second;
   return result;
 }
@@ -290,7 +296,7 @@ bool metadata_tables::take_progress(const group_progress& progress) {
     readers_.add(progress.group, queue.topic);
     log_epoch_ = history.log_epoch;
   }
-  auto is_changed = set_owners({progress.group, progress.owners});
+  auto is_changed = set_owners({progress.group, progress.owners, progress.resets});
   is_changed |= set_popped({progress.group, progress.popped});
   auto& known = offsets_[progress.group];
   is_changed |= known != now;
@@ -322,7 +328,7 @@ bool metadata_tables::merge_one(const group_progress& theirs, bool is_newer, con
   }
   const auto knows_owners = owners_.contains(theirs.group);
   const auto owners_changed =
-    (is_newer || !knows_owners) && set_owners({theirs.group, theirs.owners});
+    (is_newer || !knows_owners) && set_owners({theirs.group, theirs.owners, theirs.resets});
   auto popped = progress_of(theirs.group).popped;
   for (auto one : theirs.popped) {
     one.cut(past.settle(stored_queue_of(one.queue), {INT64_MAX}, epoch_of(theirs)));
@@ -388,7 +394,7 @@ std::optional<group_name> metadata_tables::index_progress(const group_name& from
   for (auto at = unindexed_.lower_bound(from); at != unindexed_.end(); at = unindexed_.erase(at)) {
     if (work >= budget) return *at;
     auto next = progress_of(*at);
-    work += 1 + next.offsets.size() + next.owners.size();
+    work += 1 + next.offsets.size() + next.owners.size() + next.resets.size();
     for (const auto& one : next.popped)
       work += 1 + one.open.size() + one.ahead.open.size();
     if (groups().contains(*at) || offsets_.contains(*at) || owners_.contains(*at))

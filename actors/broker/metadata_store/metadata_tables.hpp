@@ -171,7 +171,7 @@ private:
   std::string offsets_others_;
   std::map<group_name, group_offsets> offsets_;
   topic_readers readers_; ///< all pairs of `offsets_` and of unlocked `owners_`, and some more
-  std::map<group_name, std::vector<queue_owner>> owners_; ///< none is empty
+  std::map<group_name, save_owners> owners_; ///< none is empty
   std::int64_t log_epoch_ = 0;
   std::map<group_name, std::vector<pop_progress>> popped_; ///< no list is empty
   std::map<topic_name, wall_time_ms> offsets_created_;     ///< until `settle`: as the file says

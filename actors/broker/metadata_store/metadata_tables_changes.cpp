@@ -241,7 +241,7 @@ metadata_change metadata_tables::snapshot() const {
     result.emplace_back(std::move(open));
   }
   for (const auto& [group, owners] : owners_)
-    result.emplace_back(save_owners{group, owners});
+    result.emplace_back(owners);
   if (auto cuts = cuts_.snapshot(); cuts != cut_changes{}) result.emplace_back(std::move(cuts));
   return result;
 }
@@ -250,7 +250,7 @@ void metadata_tables::take_unfiled(const metadata_tables& logged) {
   expiry_ = logged.expiry_;
   cuts_ = logged.cuts_;
   for (const auto& [group, owners] : logged.owners_)
-    if (!owners_.contains(group)) set_owners({group, owners});
+    if (!owners_.contains(group)) set_owners(owners);
 }
 
 void metadata_tables::take(metadata_tables other, parts taken) {

@@ -11,8 +11,7 @@ namespace cafmq {
 void add_saved_locks(offsets_document& document, const owners_by_group& owners) {
   metadata_change locking;
   for (const auto& [group, queues] : owners)
-    if (std::ranges::any_of(queues, &queue_owner::is_locked))
-      locking.emplace_back(save_owners{group, queues});
+    if (std::ranges::any_of(queues.owners, &queue_owner::is_locked)) locking.emplace_back(queues);
   if (locking.empty()) return;
   auto others = nlohmann::json::parse(document.others, nullptr, false);
   if (!others.is_object()) others = nlohmann::json::object();
@@ -33,8 +32,7 @@ owners_by_group take_saved_locks(std::string& others, const data_version& versio
   others = parsed.dump();
   owners_by_group result;
   for (auto& entry : entries)
-    if (auto* saved = std::get_if<save_owners>(&entry))
-      result.emplace(saved->group, std::move(saved->owners));
+    if (auto* saved = std::get_if<save_owners>(&entry)) result.emplace(saved->group, *saved);
   return result;
 }
 

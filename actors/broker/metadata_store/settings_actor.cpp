@@ -6,7 +6,6 @@
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/errors.hpp"
-#include "messages/message_list.hpp"
 
 namespace cafmq {
 

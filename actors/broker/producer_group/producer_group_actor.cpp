@@ -8,13 +8,17 @@
 #include <map>
 
 #include "actors/broker/producer_group/producer_table.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/protocol/producer_group_messages.hpp"
-#include "actors/rules/heartbeat.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/admin/group_summary.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/handles/groups.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/producing.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::producer_group {
 
@@ -30,8 +34,7 @@ namespace cafmq {
 namespace {
 
 using producer_group::expire_silent;
-using inbox = extended_handle<producer_group_handle, void(expire_silent), void(report_when_empty),
-                              group_joined(join_as_user), transactions_checked(find_producer)>;
+using inbox = extended_handle<producer_group_handle, void(expire_silent)>;
 
 struct producer_group_state {
   static inline const char* name = "producer_group";
@@ -48,7 +51,7 @@ using pointer = inbox::stateful_pointer<producer_group_state>;
 
 /// The ticket of who sends; 0: nobody known.
 producer_table::process sender_of(pointer self) {
-  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto address = sender_address(self);
   auto known = self->state.tickets.find(address);
   return known == self->state.tickets.end() ? 0 : known->second;
 }
@@ -68,9 +71,10 @@ void release_strangers(pointer self) {
 }
 
 caf::result<group_joined> join(pointer self, const join_producer_group& request,
-                               topic_permission may_decide, const broker_config& config) {
+                               topic_permission may_decide,
+                               const producer_group_settings& settings) {
   auto& state = self->state;
-  auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  auto address = sender_address(self);
   ++state.joins;
   if (!address) return make_error(errc::invalid_parameter, "a join request needs a sender");
   auto known = sender_of(self);
@@ -88,9 +92,9 @@ caf::result<group_joined> join(pointer self, const join_producer_group& request,
     log::info("member-replaced", request.client, " has joined producer group ", request.group,
               " again over another connection, which replaces the first");
     self->send(state.processes.at(*joined->replaced),
-               member_replaced{request.group, {config.broker_name}});
+               member_replaced{request.group, settings.broker});
   }
-  return group_joined{0, heartbeat_of(config)};
+  return group_joined{0, settings.heartbeat};
 }
 
 void bury(pointer self, const caf::actor_addr& who) {
@@ -112,22 +116,22 @@ void expire(pointer self, const group_name& group) {
     self->send(broker, producer_group_empty{group, self->state.joins});
 }
 
-inbox::behavior_type producer_group_actor(pointer self, const broker_config& config,
+inbox::behavior_type producer_group_actor(pointer self, const producer_group_settings& settings,
                                           const group_name& group) {
   make_safe(self);
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down.source); });
-  self->state.members = producer_table{config};
-  auto scan = config.scan_not_active_channel_interval;
+  self->state.members = producer_table{settings};
+  auto scan = settings.scan_interval;
   self->delayed_send(self, scan, expire_silent{});
   return {
-    [=](const join_producer_group& request) { return join(self, request, {}, config); },
-    [=](const join_as_user& request) { return join(self, request, request.may_decide, config); },
+    [=](const join_producer_group& request) { return join(self, request, {}, settings); },
+    [=](const join_as_user& request) { return join(self, request, request.may_decide, settings); },
     [=](const leave_producer_group& request) -> caf::result<group_left> {
       auto& members = self->state.members;
       auto sender = sender_of(self);
       members.leave(request.client, sender);
       if (sender != 0 && !members.knows(sender)) {
-        auto address = caf::actor_cast<caf::actor_addr>(self->current_sender());
+        auto address = sender_address(self);
         self->demonitor(address);
         bury(self, address);
       }
@@ -155,9 +159,7 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
       summary.clients = self->state.members.clients();
       return summary;
     },
-    [=](report_when_empty) {
-      self->state.broker = caf::actor_cast<caf::actor_addr>(self->current_sender());
-    },
+    [=](report_when_empty) { self->state.broker = sender_address(self); },
     [=](expire_silent) {
       expire(self, group);
       self->delayed_send(self, scan, expire_silent{});
@@ -167,9 +169,10 @@ inbox::behavior_type producer_group_actor(pointer self, const broker_config& con
 
 } // namespace
 
-producer_group_handle spawn_producer_group(caf::actor_system& system, const broker_config& config,
+producer_group_handle spawn_producer_group(caf::actor_system& system,
+                                           const producer_group_settings& settings,
                                            const group_name& group) {
-  return caf::actor_cast<producer_group_handle>(system.spawn(producer_group_actor, config, group));
+  return system.spawn(producer_group_actor, settings, group);
 }
 
 } // namespace cafmq

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "config/broker_config.hpp"
-#include "messages/handles/groups.hpp"
+#include "actors/broker/producer_group/producer_group_settings.hpp"
+#include "actors/broker/protocol/group_handles.hpp"
 
 namespace caf {
 class actor_system;
@@ -10,7 +10,8 @@ class actor_system;
 namespace cafmq {
 
 /// Starts the producer group `group` of a broker: who lives in it.
-producer_group_handle spawn_producer_group(caf::actor_system& system, const broker_config& config,
+producer_group_handle spawn_producer_group(caf::actor_system& system,
+                                           const producer_group_settings& settings,
                                            const group_name& group);
 
 } // namespace cafmq

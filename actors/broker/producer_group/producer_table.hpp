@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "config/broker_config.hpp"
+#include "actors/broker/producer_group/producer_group_settings.hpp"
 #include "messages/groups.hpp"
 #include "messages/transaction_checks.hpp"
 
@@ -21,9 +21,8 @@ public:
   using time_point = std::chrono::steady_clock::time_point;
   using process = std::uint64_t; ///< a ticket of the shell for whoever sends
 
-  explicit producer_table(const broker_config& config = {})
-      : members_max_(static_cast<std::size_t>(config.group_members_max)),
-        timeout_(config.channel_expired_timeout) {}
+  explicit producer_table(const producer_group_settings& settings = {})
+      : members_max_(settings.members_max), timeout_(settings.member_timeout) {}
 
   struct joined {
     std::optional<process> replaced; ///< who had this client id until now

@@ -30,17 +30,13 @@ struct prepare_lane {
 struct end_waiting_pulls {
   std::set<group_name> groups; ///< empty: all
 
-  bool ends(const pull_messages& pull) const {
-    return groups.empty() || groups.contains(pull.group);
-  }
+  bool ends(const local_pull& pull) const { return groups.empty() || groups.contains(pull.group); }
 };
 
 /// The members of a closed lane have this long to finish what they have received.
 inline constexpr std::chrono::seconds handover_grace{15};
-/// `pop_messages::attempt` of a handover.
+/// `local_pop::attempt` of a handover.
 inline constexpr std::uint32_t handover_attempt = UINT32_MAX;
-
-using ordered_group_handle = typed_handle<unfinished_messages(get_unfinished), void(prepare_lane)>;
 
 } // namespace cafmq
 

@@ -4,8 +4,9 @@
 #include <memory>
 #include <optional>
 
-#include "actors/broker/protocol/selection_messages.hpp"
+#include "actors/broker/protocol/group_handles.hpp"
 #include "actors/rules/lag_tracker.hpp"
+#include "messages/admin/group_list.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/lag_snapshot.hpp"
 
@@ -20,14 +21,13 @@ struct publish_group {
 struct group_publication {
   std::shared_ptr<const published_group> group;
 };
-using publishing_group_handle = typed_handle<group_publication(publish_group)>;
 
 /// To the broker, which starts the actor if there is none. Response: `found_group_actor`.
 struct find_group_actor {
   group_name group;
 };
 struct found_group_actor {
-  publishing_group_handle actor;
+  consumer_group_handle actor;
 };
 
 /// To the broker: where the next page of each table begins; nullopt: that table is complete.
@@ -47,12 +47,15 @@ struct lag_facts_changed {
   get_lag_facts rest{}; ///< the monitor fetches it before it serves an observer
 };
 
-using lag_host_handle =
-  typed_handle<found_group_actor(find_group_actor), lag_facts_changed(get_lag_facts)>;
-
 using lag_monitor_handle = typed_handle<group_list(list_groups), group_description(describe_group),
                                         encoded_lag_report(get_lag), lag_snapshot(get_lag_snapshot),
                                         void(lag_facts_changed)>;
+
+/// The broker to one of its groups. Answer: `group_summary`. `fresh`: members are asked to commit
+/// first, which takes a moment; else offsets are up to 5 s old.
+struct get_group_summary {
+  bool fresh = false;
+};
 
 } // namespace cafmq
 
@@ -62,3 +65,4 @@ CAFMQ_LOCAL_MESSAGE(cafmq::find_group_actor)
 CAFMQ_LOCAL_MESSAGE(cafmq::found_group_actor)
 CAFMQ_LOCAL_MESSAGE(cafmq::get_lag_facts)
 CAFMQ_LOCAL_MESSAGE(cafmq::lag_facts_changed)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_group_summary)

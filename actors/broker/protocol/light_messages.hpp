@@ -19,9 +19,6 @@ struct look_up_offsets {
   std::vector<local_queue> queues;
 };
 
-using light_offsets_handle =
-  typed_handle<offsets_committed(save_light_offsets), committed_offsets(look_up_offsets)>;
-
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::save_light_offsets)

@@ -34,9 +34,6 @@ struct confirm_log {
   std::chrono::milliseconds patience{0}; ///< how long it waits for minInSyncReplicas to be reached
 };
 
-using metadata_writer_handle =
-  typed_handle<metadata_saved(append_metadata), send_receipt(confirm_log)>;
-
 // -- to the metadata store ------------------------------------------------------------------------
 
 enum class metadata_role : std::uint8_t {
@@ -84,12 +81,6 @@ struct retention_applied {
   wall_time_ms time = 0; ///< 0: now
 };
 
-using metadata_history_handle =
-  typed_handle<metadata_role_changed(change_metadata_role), metadata_saved(save_topic_changes),
-               metadata_saved(save_shared_settings), send_receipt(confirm_metadata),
-               metadata_taken(follow_metadata_log), void(metadata_log_changed),
-               void(retention_applied), log_description(describe_log)>;
-
 // -- to the broker --------------------------------------------------------------------------------
 
 /// The metadata has changed without the broker's doing. Whole tables come before the changes.
@@ -101,10 +92,6 @@ struct metadata_learned {
   std::map<std::string, std::optional<std::string>> settings{}; ///< nullopt: it was reset
   std::string log_id{};
 };
-
-using metadata_listener_handle =
-  typed_handle<void(metadata_learned), metadata_taken(follow_metadata_log),
-               void(retention_applied)>;
 
 /// To the metadata store. Response: `all_progress`, of the groups with offsets in these topics.
 struct get_topic_progress {

@@ -5,11 +5,12 @@
 #include "config/settings.hpp"
 #include "messages/admin/drain_status.hpp"
 #include "messages/admin/setting_changes.hpp"
+#include "messages/adoption.hpp"
 #include "messages/codec/metadata_records.hpp"
-#include "messages/gateway_requests.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/operations.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -36,10 +37,6 @@ struct drain_progressed {
   drain_status status;
 };
 
-using drain_host_handle =
-  extended_handle<broker_handle, void(drain_progressed), settings_changed(change_settings),
-                  group_settings_table(get_group_settings)>;
-
 enum class drain_scope : std::uint8_t {
   everything,
   rest_of_move, ///< the drain has ended, but its move of delayed messages has not
@@ -53,7 +50,7 @@ enum class delivery_mode : std::uint8_t {
 };
 
 /// Passes timers on to the target.
-using drain_handle = typed_handle<send_receipt(adopt_messages)>;
+using drain_handle = typed_handle<send_receipt(struct deliver_due)>;
 
 } // namespace cafmq
 

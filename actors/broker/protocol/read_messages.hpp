@@ -3,10 +3,10 @@
 #include <memory>
 #include <vector>
 
-#include "actors/broker/protocol/group_messages.hpp"
+#include "actors/broker/protocol/group_handles.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/rules/read_policy.hpp"
 #include "messages/handles/groups.hpp"
-#include "messages/handles/store.hpp"
 #include "messages/lite.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -25,7 +25,7 @@ using grant_pointer = std::shared_ptr<const read_grant>;
 
 /// A group wants to read a queue for pops. Response: `read_granted`. Errors: as for the pull.
 struct get_read_grant {
-  pull_messages pull;
+  local_pull pull;
 };
 struct read_granted {
   grant_pointer grant;
@@ -59,10 +59,6 @@ struct unlisted_topic_claimed {
   group_name group;
 };
 
-using read_host_handle =
-  typed_handle<read_granted(get_read_grant), unfinished_messages(check_barrier),
-               other_demands(exchange_demands)>;
-
 // To the reader of a group.
 
 /// The response goes to the consumer.
@@ -83,8 +79,9 @@ struct count_deliveries {
 };
 
 using group_reader_handle =
-  typed_handle<pulled_messages(granted<pull_messages>), popped_messages(granted<pop_messages>),
-               popped_lite(granted<pop_lite>), void(read_policy_changed), void(count_deliveries)>;
+  typed_handle<pulled_messages(granted<local_pull>), popped_messages(granted<local_pop>),
+               popped_lite(granted<local_lite_pop>), void(read_policy_changed),
+               void(count_deliveries)>;
 
 } // namespace cafmq
 
@@ -95,8 +92,8 @@ CAFMQ_LOCAL_MESSAGE(cafmq::group_skipped)
 CAFMQ_LOCAL_MESSAGE(cafmq::unlisted_topic_claimed)
 CAFMQ_LOCAL_MESSAGE(cafmq::exchange_demands)
 CAFMQ_LOCAL_MESSAGE(cafmq::other_demands)
-CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pull_messages>)
-CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_messages>)
-CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::pop_lite>)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::local_pull>)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::local_pop>)
+CAFMQ_LOCAL_MESSAGE(cafmq::granted<cafmq::local_lite_pop>)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_policy_changed)
 CAFMQ_LOCAL_MESSAGE(cafmq::count_deliveries)

@@ -26,9 +26,6 @@ struct await_replica_set {
   replica_set set;
 };
 
-using log_health_handle = typed_handle<log_health(get_log_health)>;
-using replica_set_handle = typed_handle<copy_complete(await_replica_set)>;
-
 } // namespace cafmq
 
 CAFMQ_LOCAL_MESSAGE(cafmq::get_log_health)

@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/shared/progress_index.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/handles/typed_handle.hpp"
@@ -43,11 +44,10 @@ struct retention_facts {
   std::vector<log_cut> cuts{};
   std::set<topic_name> awaiting_key_copies{};
 };
-using position_source_handle = typed_handle<retention_facts(get_consumer_positions)>;
 
 /// To the commit log: ask this actor before deleting segments.
 struct use_position_source {
-  position_source_handle source;
+  metadata_store_handle source;
 };
 
 /// The follower to the commit log: these records of the master's expired segments are still
@@ -57,14 +57,6 @@ struct append_retained {
   /// The master's log, if the records are to wait for the `begin_copy` that replaces this one.
   std::optional<log_extent> staged_for{};
 };
-using retained_copy_handle = typed_handle<copy_appended(append_retained)>;
-
-/// A `get_records` with an empty log asks for retained records. Earlier releases answer it with
-/// message_not_found, which is correct for them.
-inline get_records retained_request(log_position begin, log_position end) {
-  return {begin, end, {}};
-}
-inline bool is_retained_request(const get_records& request) { return request.log == log_extent{}; }
 
 } // namespace cafmq
 

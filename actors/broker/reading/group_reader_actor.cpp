@@ -80,7 +80,7 @@ struct reader_state {
   static inline const char* name = "group_reader";
 
   group_name group;
-  read_host_handle broker;
+  local_broker_handle broker;
   std::map<ticket, open_request> requests;
   ticket last_ticket = 0;
   std::shared_ptr<published_lanes> lanes;
@@ -251,11 +251,11 @@ caf::result<Reply> begin(pointer self, open_request one, const std::shared_ptr<R
   return promise;
 }
 
-caf::result<pulled_messages> take_pull(pointer self, granted<pull_messages>& what) {
+caf::result<pulled_messages> take_pull(pointer self, granted<local_pull>& what) {
   apply_policy(what.grant->policy, what.request);
   auto one = open(self, what, std::to_string(what.request.queue.value), what.request.suspend);
   const auto reply = std::make_shared<pulled_messages>(nothing_yet(what.request));
-  one.attempt = [=, own = std::make_shared<const granted<pull_messages>>(std::move(what))](
+  one.attempt = [=, own = std::make_shared<const granted<local_pull>>(std::move(what))](
                   const open_request::terms& terms, const open_request::on_result& done) {
     if (!own->grant->lease.is_valid()) return done(attempt_result{});
     auto pull = own->request;
@@ -299,9 +299,7 @@ caf::result<Reply> take_pop(pointer self, const granted<Request>& what) {
       if (!terms.is_probe || result.count == 0) *reply = std::move(found);
       done(result);
     };
-    make_request(self, caf::actor_cast<typed_handle<Reply(Request)>>(own->group), caf::infinite,
-                 std::move(pop))
-      .then(keep, done);
+    make_request(self, own->group, caf::infinite, std::move(pop)).then(keep, done);
   };
   return begin(self, std::move(one), reply);
 }
@@ -316,15 +314,15 @@ void stop(pointer self, caf::error why) {
 }
 
 inbox::behavior_type group_reader_actor(pointer self, const group_name& group,
-                                        const read_host_handle& broker) {
+                                        const local_broker_handle& broker) {
   make_safe(self);
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
   self->state.group = group;
   self->state.broker = broker;
   return {
-    [=](granted<pull_messages>& what) { return take_pull(self, what); },
-    [=](const granted<pop_messages>& what) { return take_pop<popped_messages>(self, what); },
-    [=](const granted<pop_lite>& what) { return take_pop<popped_lite>(self, what); },
+    [=](granted<local_pull>& what) { return take_pull(self, what); },
+    [=](const granted<local_pop>& what) { return take_pop<popped_messages>(self, what); },
+    [=](const granted<local_lite_pop>& what) { return take_pop<popped_lite>(self, what); },
     [=](read_policy_changed) {
       for (const auto id : self->state.limiter.take_all())
         respond(self, id);
@@ -343,9 +341,8 @@ inbox::behavior_type group_reader_actor(pointer self, const group_name& group,
 namespace cafmq {
 
 group_reader_handle spawn_group_reader(caf::actor_system& system, caf::execution_unit* home,
-                                       const group_name& group, const read_host_handle& broker) {
-  return caf::actor_cast<group_reader_handle>(
-    spawn_in(home, system, group_reading::group_reader_actor, group, broker));
+                                       const group_name& group, const local_broker_handle& broker) {
+  return spawn_in(home, system, group_reading::group_reader_actor, group, broker);
 }
 
 } // namespace cafmq

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
 
 namespace caf {
@@ -13,6 +14,6 @@ namespace cafmq {
 /// the group's rate limit. An exit message ends it, and refuses its requests with
 /// service_not_available. `home`: where it runs; null: on the scheduler's workers.
 group_reader_handle spawn_group_reader(caf::actor_system& system, caf::execution_unit* home,
-                                       const group_name& group, const read_host_handle& broker);
+                                       const group_name& group, const local_broker_handle& broker);
 
 } // namespace cafmq

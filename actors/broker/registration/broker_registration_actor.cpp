@@ -107,11 +107,7 @@ void broker_registration::apply(const dial_name_server& what) {
       [=, this](const name_server_link& link) {
         if (is_joining()) return; // it will ask again
         log::info("name-server-linked", "connected to name server ", log::as{"address", address});
-        name_servers_[address] = {caf::actor_cast<whole_registry_handle>(link.handle),
-                                  next_generation_++,
-                                  link.capabilities.has(capability::replica_registration),
-                                  link.capabilities.has(capability::zones),
-                                  link.capabilities.has(capability::address_mapping)};
+        name_servers_[address] = {link.handle, next_generation_++, link.is_native};
         broker_.actor()->monitor(link.handle);
         carry_out(registrations_.linked(address, broker_.now()));
       },
@@ -129,10 +125,10 @@ void broker_registration::apply(const announce_broker& what) {
   prepare_addresses(to);
   const auto facts = ports_.facts();
   registered_as_ = facts.broker_id;
-  const auto request = std::make_shared<register_replica>(describe(to, facts));
+  const auto request = std::make_shared<register_broker>(describe(to, facts));
   had_messages_ = request->has_messages;
   to.changed.clear();
-  if (to.takes_changes) to.told = request->replica.version;
+  if (to.is_native) to.told = request->version;
   if (request->has_only_changes) return register_at(what.address, std::move(*request));
   // No other registration overtakes this one, because each waits for the response to the last.
   const auto& topics = broker_.topics();
@@ -140,7 +136,7 @@ void broker_registration::apply(const announce_broker& what) {
     broker_.actor(), topics.size(),
     [request, topics, allowed = facts.permission] {
       for (const auto& [name, topic] : topics)
-        request->replica.topics.push_back(with_broker_permission(topic, allowed));
+        request->topics.push_back(with_broker_permission(topic, allowed));
     },
     [=, this, address = what.address, generation = to.generation](const caf::error& why) {
       if (!is_current(address, generation)) return;
@@ -163,30 +159,33 @@ void broker_registration::apply(const drop_name_server& what) {
 }
 
 /// With the topics that have changed since this name server was told.
-register_replica broker_registration::describe(const server_link& to,
-                                               const registration_facts& facts) const {
+register_broker broker_registration::describe(const server_link& to,
+                                              const registration_facts& facts) const {
   const auto allowed = facts.permission;
   auto version = facts.topics_version; // a name server reads the topics only if it differs
   version.timestamp += permission::read_write - allowed;
-  register_replica result{{{broker_.config().broker_cluster_name},
-                           {broker_.config().broker_name},
-                           facts.broker_id,
-                           to.registered_address,
-                           version,
-                           {},
-                           ports_.store_id,
-                           facts.epoch,
-                           broker_.is_master() && facts.adopts_topics,
-                           broker_.duty() == broker_duty::acting},
-                          facts.log_id,
-                          has_messages(),
-                          facts.is_forced,
-                          to.told.has_value(),
-                          to.told.value_or(data_version{})};
-  result.capabilities = capabilities_of(request_receiver::broker).bits();
+  register_broker result{{broker_.config().broker_cluster_name},
+                         {broker_.config().broker_name},
+                         facts.broker_id,
+                         to.registered_address,
+                         version,
+                         {},
+                         ports_.store_id,
+                         facts.epoch,
+                         broker_.is_master() && facts.adopts_topics,
+                         broker_.duty() == broker_duty::acting,
+                         facts.log_id,
+                         has_messages(),
+                         facts.is_forced,
+                         to.told.has_value(),
+                         to.told.value_or(data_version{})};
+  result.zone = broker_.config().zone_name;
+  if (auto for_clients = client_address_of(broker_.config(), ports_.address);
+      for_clients != to.registered_address)
+    result.client_address = std::move(for_clients);
   for (const auto& name : to.changed)
     if (const auto* topic = broker_.find_topic(name))
-      result.replica.topics.push_back(with_broker_permission(*topic, allowed));
+      result.topics.push_back(with_broker_permission(*topic, allowed));
     else
       result.removed.push_back(name);
   return result;
@@ -196,22 +195,19 @@ register_replica broker_registration::describe(const server_link& to,
 void broker_registration::prepare_addresses(server_link& to) {
   const auto& for_nodes = ports_.address;
   const auto for_clients = client_address_of(broker_.config(), for_nodes);
-  was_mapped_ |= for_clients != for_nodes;
-  if (to.takes_client_address && was_mapped_)
-    broker_.send(to.handle, advertise_address{for_clients});
-  const auto& address = to.takes_client_address ? for_nodes : for_clients;
+  const auto& address = to.is_native ? for_nodes : for_clients;
   if (!to.registered_address.empty() && to.registered_address != address) send_unregistration(to);
   to.registered_address = address;
 }
 
-void broker_registration::register_at(const std::string& address, register_replica request) {
+void broker_registration::register_at(const std::string& address, register_broker request) {
   const auto& to = name_servers_.at(address);
   const auto generation = to.generation;
-  const auto id = request.replica.broker_id;
+  const auto id = request.broker_id;
   // The cluster's topics come with heartbeats, and not with each change.
-  const bool is_change = request.has_only_changes && request.since != request.replica.version;
-  request.replica.is_new &= !is_change;
-  send_registration(to, std::move(request))
+  const bool is_change = request.has_only_changes && request.since != request.version;
+  request.is_new &= !is_change;
+  broker_.request(to.handle, std::move(request))
     .then(
       [=, this](broker_registered& answer) {
         if (!is_current(address, generation)) return;
@@ -230,15 +226,6 @@ void broker_registration::register_at(const std::string& address, register_repli
         else
           lose(address, sentence(failure));
       });
-}
-
-/// In the newest form that the name server knows.
-pending_response<broker_registered>
-broker_registration::send_registration(const server_link& to, register_replica request) {
-  if (const auto& zone = broker_.config().zone_name; to.takes_zones && !zone.empty())
-    return broker_.request(to.handle, register_in_zone{std::move(request), zone});
-  if (to.takes_changes) return broker_.request(to.handle, std::move(request));
-  return broker_.request(to.handle, std::move(request.replica));
 }
 
 void broker_registration::send_unregistration(const server_link& to) {

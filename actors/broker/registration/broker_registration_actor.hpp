@@ -14,7 +14,8 @@
 #include "actors/broker/registration/route_watches_actor.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/write_lease.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 #include "messages/reachability.hpp"
 
 namespace cafmq {
@@ -85,11 +86,9 @@ private:
   /// The generation tells responses over this link from late ones of the one before, since CAF's
   /// handles look the same after a reconnect.
   struct server_link {
-    whole_registry_handle handle;
+    name_server_handle handle;
     std::uint64_t generation = 0;
-    bool takes_changes = false;
-    bool takes_zones = false;
-    bool takes_client_address = false;
+    bool is_native = true; ///< false: it is Apache's, and takes only whole tables
     std::string registered_address{};
     std::optional<data_version> told{}; ///< of the topics; nullopt: it needs all
     std::set<topic_name> changed{};     ///< since then
@@ -106,11 +105,9 @@ private:
   void apply(const give_up_name& what);
   void apply(const drop_name_server& what);
 
-  register_replica describe(const server_link& to, const registration_facts& facts) const;
+  register_broker describe(const server_link& to, const registration_facts& facts) const;
   void prepare_addresses(server_link& to);
-  void register_at(const std::string& address, register_replica request);
-  pending_response<broker_registered> send_registration(const server_link& to,
-                                                        register_replica request);
+  void register_at(const std::string& address, register_broker request);
   void send_unregistration(const server_link& to);
   void take_cluster_topics(std::vector<topic_config> topics);
   void note_master(const std::string& name_server, const std::string& master);
@@ -131,7 +128,6 @@ private:
   registration_table registrations_;
   std::map<std::string, server_link> name_servers_; ///< linked ones, by address
   std::uint64_t next_generation_ = 1;
-  bool was_mapped_ = false; ///< the client address has differed from the node address
   /// When a name server first knew this broker.
   std::optional<caf::actor_clock::time_point> registered_at_;
   std::int64_t registered_as_ = 0;             ///< the broker id of the last registration

@@ -12,6 +12,8 @@
 #include "actors/broker/context/snapshot_worker_actor.hpp"
 #include "actors/broker/registration/route_poll.hpp"
 #include "actors/broker/registration/topic_watch_table.hpp"
+#include "messages/handles/name_server.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq {
 

@@ -8,7 +8,7 @@
 
 #include "actors/broker/shared/persistent_map.hpp"
 #include "messages/storing.hpp"
-#include "messages/topic.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq {
 

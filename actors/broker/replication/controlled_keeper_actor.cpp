@@ -15,12 +15,12 @@
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
 #include "actors/rules/quorum.hpp"
-#include "actors/rules/replica_standing.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -65,9 +65,8 @@ void mark_epoch_start(pointer self) {
   const auto needs_fewer = [](const replica_set& set) {
     return write_quorum(set) < set.members.size();
   };
-  using writer = typed_handle<void(append_epoch_record)>;
   if (std::ranges::any_of(self->state.members.required(), needs_fewer))
-    self->send(caf::actor_cast<writer>(self->state.parts.metadata_store), append_epoch_record{});
+    self->send(self->state.parts.metadata_store, append_epoch_record{});
 }
 
 void lead_log_now(pointer self) {
@@ -99,8 +98,8 @@ void ask_about_election(pointer self, const countdown& open) {
   auto& state = self->state;
   state.election = {state.is_verified && rule_of(state.config) == copy_rule::all_copies};
   const auto& to = state.controllers[state.leading];
-  if (!to.handle || !to.has(capability::elections)) return open.finish();
-  make_request(self, caf::actor_cast<election_handle>(to.handle), state.lease / 4,
+  if (!to.handle) return open.finish();
+  make_request(self, to.handle, state.lease / 4,
                describe_election{state.now.broker, state.now.epoch})
     .then(
       [=, epoch = state.now.epoch](const election_description& told) {
@@ -135,9 +134,7 @@ void lead(pointer self, std::int32_t quorum) {
                        }};
   ask_about_election(self, open);
   await_clocks(self, peers, open);
-  self
-    ->request(caf::actor_cast<caf::actor>(state.parts.cold_reader), caf::infinite,
-              restore_log_end{std::move(peers)})
+  self->request(state.parts.cold_reader, caf::infinite, restore_log_end{std::move(peers)})
     .then([=](damage_restored) { open.finish(); }, [=](const caf::error&) { open.finish(); });
 }
 
@@ -213,8 +210,7 @@ void take_directive(pointer self, const replica_directive& directive) {
   obey_fence(self, directive.fence);
   if (told.reign.epoch != state.now.epoch) return;
   probe_peers(self, directive.wants_probes);
-  if (directive.quorum >= 0 && (state.log_id.empty() || state.log_id != directive.log_id))
-    read_log_id(self);
+  if (state.log_id.empty() || state.log_id != directive.log_id) read_log_id(self);
   if (directive.may_discard) discard_and_follow(self);
   if (!is_master(state)) return;
   state.members.miss(told.gone);
@@ -313,9 +309,7 @@ caf::result<stood_down> stand_down_now(pointer self) {
     promise.deliver(stood_down{{now.epoch, {}, std::move(electable)}});
   };
   const auto confirm = [=](const auto&) {
-    using confirmer = typed_handle<send_receipt(confirm_metadata)>;
-    make_request(self, caf::actor_cast<confirmer>(self->state.parts.metadata_store), pause_limit,
-                 confirm_metadata{pause_limit})
+    make_request(self, self->state.parts.metadata_store, pause_limit, confirm_metadata{pause_limit})
       .then(finish, finish);
   };
   change_to(self, broker_duty::pausing, [=] {
@@ -450,16 +444,9 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
       self->state.members.see(news);
       settle_members(self);
     },
-    [=](const reign_changed& news) {
-      // Only a response can allow a slave to discard.
-      auto directive = as_directive({news.reign, {}, news.gone}, self->state.config.broker_id);
-      directive.may_discard = false;
-      take_directive(self, directive);
-      report(self); // a new master has no lease yet
-    },
     [=](const replica_directive& directive) {
       take_directive(self, directive);
-      report(self);
+      report(self); // a new master has no lease yet
     },
     [=](const controllers_changed& news) { take_controllers(self, news); },
     [=](const hand_over& order) { begin_hand_over(self, order); },
@@ -484,8 +471,8 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
 duty_keeper_handle spawn_controlled_keeper(caf::actor_system& system, const broker_config& config,
                                            duty_keeper_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<duty_keeper_handle>(
-    spawn_in(home, system, controlled_keeper::controlled_keeper_actor, config, std::move(parts)));
+  return spawn_in(home, system, controlled_keeper::controlled_keeper_actor, config,
+                  std::move(parts));
 }
 
 } // namespace cafmq

@@ -14,6 +14,7 @@
 #include "actors/broker/replication/disk_watch.hpp"
 #include "actors/broker/replication/sync_members.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/errors.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/operations.hpp"
 
@@ -34,10 +35,7 @@ struct controlled_keeper_state {
     std::int64_t moment = 0;   ///< of its last answer
     std::int64_t log_seen = 0; ///< the same, when `log` was asked for
     bool is_removed = false;   ///< it keeps its place, because responses name controllers by it
-    std::optional<capability_set> capabilities{}; ///< of its last link
     std::optional<time_point> unanswered_since{}; ///< the first report after its last response
-
-    bool has(capability one) const { return capabilities && capabilities->has(one); }
   };
   struct peer_probes {
     std::set<std::int64_t> open{};
@@ -123,7 +121,7 @@ inline void stop_storing(controlled_keeper_state& state) { state.parts.lease->re
 
 /// There may be a new reign, or news of the present one. It grants no lease.
 void take_directive(pointer self, const replica_directive& directive);
-/// `quorum`: as in `replica_directive`.
+/// `quorum`: as in `sync_members::begin`.
 void take_reign(pointer self, const reign& told, std::int32_t quorum);
 
 /// Tells the log source whom an acknowledgement waits for.
@@ -163,7 +161,7 @@ void ask_controller(pointer self, const Wish& wish,
   const auto& state = self->state;
   const auto& to = state.controllers[state.leading].handle;
   if (!to) return then(make_error(errc::request_timeout, "no controller leader is reachable"));
-  make_request(self, caf::actor_cast<typed_handle<reign(Wish)>>(to), state.lease, wish)
+  make_request(self, to, state.lease, wish)
     .then([=](const reign& agreed) { then(agreed); }, [=](caf::error& why) { then(why); });
 }
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
-#include "actors/rules/replica_standing.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
@@ -42,7 +41,7 @@ replica_standing own_standing(const controlled_keeper_state& state) {
           state.parts.identity.is_replaced && !state.is_verified};
 }
 
-/// A replica whose disk hangs reports no more, which also controllers of earlier releases notice.
+/// A replica whose disk hangs reports no more.
 bool hangs(pointer self) {
   return self->state.disk.waited(self->clock().now()) > 2 * self->state.lease;
 }
@@ -82,21 +81,11 @@ void report_to(pointer self, std::size_t to) {
     if (why != caf::sec::request_timeout) self->state.controllers[to].unanswered_since.reset();
     if (code_of(why) == errc::broker_name_taken) self->state.refusal = sentence(why);
   };
-  if (controller.has(capability::quorums)) {
-    make_request(self, caf::actor_cast<quorum_handle>(controller.handle), state.lease,
-                 report_replica{std::move(report), own_standing(state), condition_of(self),
-                                sent - *controller.unanswered_since < state.lease * 3 / 8})
-      .then([=](const replica_directive& directive) { take_answer(self, to, directive, sent); },
-            refused);
-    return;
-  }
-  add_standing(report, own_standing(state));
-  make_request(self, controller.handle, state.lease, std::move(report))
-    .then(
-      [=](const member_told& told) {
-        take_answer(self, to, as_directive(told, self->state.config.broker_id), sent);
-      },
-      refused);
+  make_request(self, controller.handle, state.lease,
+               report_replica{std::move(report), own_standing(state), condition_of(self),
+                              sent - *controller.unanswered_since < state.lease * 3 / 8})
+    .then([=](const replica_directive& directive) { take_answer(self, to, directive, sent); },
+          refused);
 }
 
 void link(pointer self, std::size_t to) {
@@ -106,10 +95,8 @@ void link(pointer self, std::size_t to) {
     .then(
       [=](const controller_link& found) {
         auto& linked = self->state.controllers[to];
-        linked = {.address = linked.address,
-                  .handle = found.handle,
-                  .is_removed = linked.is_removed,
-                  .capabilities = found.capabilities};
+        linked = {
+          .address = linked.address, .handle = found.handle, .is_removed = linked.is_removed};
         self->monitor(found.handle);
         report_to(self, to);
       },
@@ -135,7 +122,7 @@ void take_controllers(pointer self, const controllers_changed& news) {
   use_controllers(state, news.addresses);
   report(self);
   const change_settings stored{{"broker.controllerAddr=" + to_text(config_value{news.addresses})}};
-  make_request(self, caf::actor_cast<operations_handle>(state.parts.host), caf::infinite, stored)
+  make_request(self, state.parts.host, caf::infinite, stored)
     .then([](const settings_changed&) {},
           [=](const caf::error& why) {
             log::warn("controllers-not-saved",
@@ -183,8 +170,7 @@ void report(pointer self) {
   const auto end_query = [=](bool refuses) {
     self->state.disk.end_query(self->clock().now(), self->state.lease, refuses);
   };
-  make_request(self, caf::actor_cast<log_health_handle>(state.parts.commit_log), caf::infinite,
-               get_log_health{})
+  make_request(self, state.parts.commit_log, caf::infinite, get_log_health{})
     .then(
       [=](const log_health& health) {
         end_query(health.refuses);

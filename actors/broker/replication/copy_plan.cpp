@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/rules/replica_standing.hpp"
+#include "actors/rules/force_command.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
 

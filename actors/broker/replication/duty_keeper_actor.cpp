@@ -11,6 +11,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/controlling.hpp"
 
 namespace cafmq {
 
@@ -286,7 +287,6 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
     [=](const master_told& told) { hear_name_server(self, told.address); },
     [=](const follow_news& news) { is_master ? hear_slave(self, news) : hear_master(self, news); },
     [](const copies_changed&) {}, // only controllers want to know
-    [](const reign_changed&) {},
     [](const hand_over&) {},
     [=](const get_replication_status&) { return describe(self); },
     [=](const keep_duty&) { look_around(self); },
@@ -302,8 +302,7 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
 duty_keeper_handle spawn_duty_keeper(caf::actor_system& system, const broker_config& config,
                                      duty_keeper_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<duty_keeper_handle>(
-    spawn_in(home, system, duty_keeping::duty_keeper_actor, config, std::move(parts)));
+  return spawn_in(home, system, duty_keeping::duty_keeper_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

@@ -4,15 +4,17 @@
 #include <memory>
 #include <string>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
-#include "messages/client.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles/replication.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor_system;
@@ -28,8 +30,8 @@ struct duty_keeper_parts {
   metadata_store_handle metadata_store;
   cold_reader_handle cold_reader;
   connector_handle connector;
-  duty_host_handle host; ///< the front door
-  std::string address;   ///< of this broker, as others reach it
+  local_broker_handle host; ///< the front door
+  std::string address;      ///< of this broker, as others reach it
   store_identity identity;
   std::shared_ptr<write_lease> lease;
   caf::execution_unit* home = nullptr; ///< of the log follower; null: on the scheduler's workers

@@ -10,6 +10,7 @@
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
 #include "messages/admin/promotion.hpp"
+#include "messages/copying.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::duty_keeping {

@@ -16,20 +16,11 @@ constexpr std::chrono::seconds delivery_patience{10};
 /// would be the master by then.
 constexpr std::chrono::seconds grant_patience{30};
 
-/// A quorum needs replicas that obey fences, and controllers that count votes.
 sync_members::policy policy_of(pointer self) {
   const auto& state = self->state;
   sync_members::policy result;
   if (rule_of(state.config) != copy_rule::all_copies) return result;
-  const bool has_earlier_release = std::ranges::any_of(state.controllers,
-                                                       [](const auto& one) {
-                                                         return !one.is_removed && one.capabilities
-                                                                && !one.has(capability::quorums);
-                                                       })
-                                   || std::ranges::any_of(state.replicas, [](const auto& one) {
-                                        return one.is_running && !one.obeys_fences;
-                                      });
-  if (!state.config.all_ack_in_sync_state_set && !has_earlier_release)
+  if (!state.config.all_ack_in_sync_state_set)
     result.quorum = std::max(state.config.min_in_sync_replicas, 2);
   const auto slaves = std::ranges::count_if(
     state.replicas, [&](const auto& one) { return one.id != state.config.broker_id; });
@@ -43,18 +34,14 @@ sync_members::policy policy_of(pointer self) {
   return result;
 }
 
-void propose(pointer self, const change_replica_set& next, const std::function<void()>& settle) {
+void propose(pointer self, const change_in_sync& next, const std::function<void()>& settle) {
   const auto then = [=](const caf::expected<reign>& agreed) {
     settle();
     // A later revision than the proposed one may have another quorum.
-    if (agreed)
-      take_reign(self, *agreed, agreed->revision == next.change.revision + 1 ? next.quorum : -1);
+    if (agreed) take_reign(self, *agreed, agreed->revision == next.revision + 1 ? next.quorum : -1);
     if (agreed) settle_members(self);
   };
-  if (next.quorum > 0)
-    ask_controller(self, next, then);
-  else
-    ask_controller(self, next.change, then);
+  ask_controller(self, next, then);
 }
 
 } // namespace
@@ -78,7 +65,7 @@ void settle_members(pointer self) {
     if (available != state.members.available()) report_now(self);
     return;
   }
-  const auto is_current = [=] { return self->state.now.epoch == next->change.epoch; };
+  const auto is_current = [=] { return self->state.now.epoch == next->epoch; };
   const auto settle = [=] {
     if (!is_current()) return;
     self->state.members.settle();
@@ -88,8 +75,8 @@ void settle_members(pointer self) {
     if (state.members.propose()) propose(self, *next, settle);
     return;
   }
-  make_request(self, caf::actor_cast<replica_set_handle>(state.parts.source), state.lease / 2,
-               await_replica_set{{next->change.in_sync, next->quorum}})
+  make_request(self, state.parts.source, state.lease / 2,
+               await_replica_set{{next->in_sync, next->quorum}})
     .then(
       [=](const copy_complete&) {
         is_current() && self->state.members.propose() ? propose(self, *next, settle) : settle();

@@ -7,6 +7,7 @@
 #include "actors/broker/replication/learner_requests_actor.hpp"
 #include "actors/broker/replication/log_follower_actor.hpp"
 #include "messages/codec/digest.hpp"
+#include "messages/copying.hpp"
 #include "messages/user_exchange.hpp"
 
 namespace cafmq {
@@ -70,27 +71,23 @@ void learner_role::fetch_users(const std::function<void(bool)>& then) {
     if (why) to->users_source = nullptr;
     then(!why);
   };
-  const auto refusal = [](const access_answer& answer) {
-    return answer.code == 0 ? caf::error{} : make_error(errc::invalid_parameter, answer.remark);
-  };
   const auto merge = [=, self = self_, to = known_, access = parts_.access,
-                      cluster = cluster_](const access_answer& theirs) {
-    if (theirs.code != 0 || theirs.body.empty()) return finish(refusal(theirs));
-    make_request(self, access, caf::infinite, users_exchange(cluster, {}, theirs.body))
+                      cluster = cluster_](const users_exchanged& theirs) {
+    if (theirs.table.empty()) return finish({});
+    make_request(self, access, caf::infinite, exchange_users{cluster, {}, theirs.table})
       .then(
-        [=, digest = sha256_hex(theirs.body)](const access_answer& own) {
-          if (own.code == 0) {
-            to->users_digest = digest;
-            to->has_unmerged_users = sha256_hex(own.body) != digest;
-          }
-          finish(refusal(own));
+        [=, digest = sha256_hex(theirs.table)](const users_exchanged& own) {
+          to->users_digest = digest;
+          to->has_unmerged_users = sha256_hex(own.table) != digest;
+          finish({});
         },
         finish);
   };
   const auto ask = [=, self = self_, to = known_,
                     address = parts_.duty.address](const broker_link& link) {
-    ask_as_learner<access_answer>(self, link.handle, address, to->users_digest, merge, finish,
-                                  caf::duration{users_limit});
+    ask_as_learner<users_exchanged>(self, link.handle, address,
+                                    exchange_users{{}, to->users_digest}, merge, finish,
+                                    caf::duration{users_limit});
   };
   if (known_->users_source) return ask({known_->users_source});
   make_request(self_, parts_.master_connector, caf::infinite, connect_broker{known_->master})

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "actors/broker/replication/site_coordinator_actor.hpp"
+#include "messages/copying.hpp"
 #include "messages/sites.hpp"
 
 namespace cafmq {

@@ -11,19 +11,14 @@
 
 namespace cafmq {
 
-/// Sends `request` to a master in a `learner_request`. A string is the digest of the users that
-/// the learner has.
+/// Sends `request` to a master in a `learner_request`.
 template <class Answer, class Request, class Then, class Fail>
 void ask_as_learner(caf::scheduled_actor* self, const broker_handle& master,
                     const std::string& learner, const Request& request, const Then& then,
                     const Fail& fail, caf::duration limit = caf::infinite) {
-  learner_request whole{learner};
-  if constexpr (std::is_same_v<Request, std::string>)
-    whole = {learner, learner_users_type, request};
-  else
-    whole = {learner, std::string{remoting::native_type<Request>},
-             remoting::encode_native(request)};
-  make_request(self, caf::actor_cast<learner_source_handle>(master), limit, std::move(whole))
+  learner_request whole{learner, std::string{remoting::native_type<Request>},
+                        remoting::encode_native(request)};
+  make_request(self, master, limit, std::move(whole))
     .then(
       [=](const learner_response& response) {
         const auto answer = remoting::decode_native<Answer>(response.body, SIZE_MAX);

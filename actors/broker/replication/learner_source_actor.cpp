@@ -208,8 +208,8 @@ void pass_on(pointer self, const Handle& to, Request request, promise_type promi
 
 void send_users(pointer self, const std::string& digest, promise_type promise) {
   const auto& state = self->state;
-  if (!state.parts.access) return static_cast<void>(promise.deliver(encoded(access_answer{})));
-  pass_on(self, state.parts.access, users_exchange(state.config.broker_cluster_name, digest, {}),
+  if (!state.parts.access) return static_cast<void>(promise.deliver(encoded(users_exchanged{})));
+  pass_on(self, state.parts.access, exchange_users{state.config.broker_cluster_name, digest},
           std::move(promise));
 }
 
@@ -226,7 +226,8 @@ bool take_as(const learner_request& request, promise_type& promise, Then then) {
 
 caf::result<learner_response> take(pointer self, const learner_request& request) {
   const auto& state = self->state;
-  const bool wants_unmerged = request.type == unmerged_users_type;
+  const bool wants_unmerged =
+    request.wants_unmerged_users && request.type == remoting::native_type<exchange_users>;
   if (!wants_unmerged && !is_open(state))
     return make_error(errc::is_slave,
                       "this replica of " + state.config.broker_name + " is not its master");
@@ -235,8 +236,7 @@ caf::result<learner_response> take(pointer self, const learner_request& request)
   const auto describe = [&](const describe_log& query) {
     // With an id, the master makes sure that its log has a snapshot of the metadata.
     const std::int64_t id = query.follower != 0 && state.parts.counters->is_master ? -1 : 0;
-    pass_on(self, caf::actor_cast<metadata_log_handle>(state.parts.metadata_store),
-            describe_log{id}, promise);
+    pass_on(self, state.parts.metadata_store, describe_log{id}, promise);
   };
   const auto greet = [&](const follow_log& handshake) {
     if (auto refused = check_learner(state, address, handshake))
@@ -249,12 +249,12 @@ caf::result<learner_response> take(pointer self, const learner_request& request)
   const auto read = [&](const get_records& one) {
     pass_on(self, state.parts.cold_reader, one, promise);
   };
-  if (wants_unmerged || request.type == learner_users_type)
-    send_users(self, request.body, promise);
-  else if (!take_as<copy_log>(request, promise, fetch)
-           && !take_as<describe_log>(request, promise, describe)
-           && !take_as<follow_log>(request, promise, greet)
-           && !take_as<get_records>(request, promise, read))
+  const auto users = [&](const exchange_users& one) { send_users(self, one.digest, promise); };
+  if (!take_as<exchange_users>(request, promise, users)
+      && !take_as<copy_log>(request, promise, fetch)
+      && !take_as<describe_log>(request, promise, describe)
+      && !take_as<follow_log>(request, promise, greet)
+      && !take_as<get_records>(request, promise, read))
     promise.deliver(make_error(errc::no_permission, "a learner may only follow the log"));
   return promise;
 }
@@ -287,8 +287,7 @@ namespace cafmq {
 typed_handle<learner_response(learner_request)> spawn_learner_source(caf::actor_system& system,
                                                                      const broker_config& config,
                                                                      learner_source_parts parts) {
-  return caf::actor_cast<typed_handle<learner_response(learner_request)>>(
-    system.spawn(learner_source::learner_source_actor, config, std::move(parts)));
+  return system.spawn(learner_source::learner_source_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

@@ -2,11 +2,13 @@
 
 #include <memory>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "config/broker_config.hpp"
 #include "messages/handles/broker.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/handles/users.hpp"
 #include "messages/sites.hpp"
 
 namespace caf {

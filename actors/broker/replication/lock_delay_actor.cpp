@@ -24,7 +24,7 @@ void set_lock_delay(pointer self, bool is_delayed) {
   delay_locks delay;
   if (is_delayed) delay.time = state.config.rebalance_lock_max_live_time / 2;
   state.locks_from = self->clock().now() + delay.time;
-  self->send(caf::actor_cast<typed_handle<void(delay_locks)>>(state.parts.host), delay);
+  self->send(state.parts.host, delay);
 }
 
 } // namespace

@@ -7,7 +7,7 @@
 #include <cassert>
 #include <utility>
 
-#include "actors/broker/metadata_store/legacy/metadata_fetch_actor.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/replication/copy_plan.hpp"
 #include "actors/broker/replication/learner_requests_actor.hpp"
@@ -86,9 +86,7 @@ void request_master(follower_pointer self, Request request, Then then, Fail fail
   const auto& state = self->state;
   if (state.parts.is_learner)
     return ask_as_learner<Answer>(self, state.master, state.parts.address, request, then, fail);
-  make_request(self, caf::actor_cast<typed_handle<Answer(Request)>>(state.master), caf::infinite,
-               std::move(request))
-    .then(then, fail);
+  make_request(self, state.master, caf::infinite, std::move(request)).then(then, fail);
 }
 
 /// `then` for an answer that still counts, else a new attempt.
@@ -161,60 +159,34 @@ void copy_next(follower_pointer self) {
       [=](const log_piece& piece) { take_piece(self, piece); });
 }
 
-/// A master that does not know the setting would drop all fetches but the last.
-void open_more_fetches(follower_pointer self) {
-  const auto is_setting = [](const std::string& line) {
-    return line.starts_with("broker.haFetchesInFlight=");
-  };
-  make_request(self, self->state.master, caf::infinite, get_settings{})
-    .then(
-      [=, attempt = self->state.attempt](const broker_settings& known) {
-        if (attempt != self->state.attempt || std::ranges::none_of(known.lines, is_setting)) return;
-        self->state.fetches_max = self->state.config.ha_fetches_in_flight;
-        copy_next(self);
-      },
-      [](const caf::error&) {}); // one fetch works with any master
-}
-
 void begin_fetching(follower_pointer self, log_position from) {
   auto& state = self->state;
   state.received = state.appended = from;
   state.fetches = 0;
-  state.fetches_max = state.parts.is_learner ? ha_fetches_in_flight_max : 1;
+  state.fetches_max = state.parts.is_learner                    ? ha_fetches_in_flight_max
+                      : state.order.mode == follow_mode::follow ? state.config.ha_fetches_in_flight
+                                                                : 1;
   copy_next(self);
-  if (state.order.mode == follow_mode::follow
-      && state.config.ha_fetches_in_flight > state.fetches_max)
-    open_more_fetches(self);
 }
 
-void copy_metadata_beside_log(follower_pointer self) {
-  const auto& state = self->state;
-  const auto is_current = [self, attempt = state.attempt] {
-    if (attempt == self->state.attempt) self->state.heard = self->clock().now();
-    return attempt == self->state.attempt;
-  };
-  const auto taken = [self] {
-    self->state.wants_metadata = false;
-    return self->state.order.mode == follow_mode::follow;
-  };
-  fetch_metadata(std::make_shared<metadata_fetch>(metadata_fetch{
-    self, state.master, state.parts.host,
-    copy_metadata{state.config.broker_id, 0, state.config.ha_send_heartbeat_interval}, is_current,
-    taken, [self](const caf::error& why) { give_up(self, follow_state::lost, sentence(why)); }}));
+void copy_metadata_files(follower_pointer self) {
+  ask<metadata_copy>(self, self->state.master, copy_metadata{}, [=](const metadata_copy& copy) {
+    ask<metadata_taken>(self, self->state.parts.host, take_metadata{copy},
+                        [=](const metadata_taken&) { self->state.wants_metadata = false; });
+  });
 }
 
 /// A returning master applies what it has copied when it takes over.
 void follow_metadata(follower_pointer self) {
   auto& state = self->state;
   if (state.order.mode != follow_mode::follow) {
-    if (state.wants_metadata) copy_metadata_beside_log(self);
+    if (state.wants_metadata) copy_metadata_files(self);
     return;
   }
-  if (!state.describes_log) return copy_metadata_beside_log(self);
   ask<log_description>(
     self, state.master, describe_log{state.config.broker_id}, [=](const log_description& master) {
-      ask<metadata_taken>(self, caf::actor_cast<metadata_listener_handle>(self->state.parts.host),
-                          follow_metadata_log{master.snapshot}, [](const metadata_taken&) {});
+      ask<metadata_taken>(self, self->state.parts.host, follow_metadata_log{master.snapshot},
+                          [](const metadata_taken&) {});
     });
 }
 
@@ -224,7 +196,7 @@ void copy_retained(follower_pointer self, append_retained more, log_position log
   if (log_begin.value == 0) return then();
   const auto ask_master = [=, staged_for = more.staged_for](const copy_appended& copied) {
     request_master<log_piece>(
-      self, retained_request(copied.end, log_begin),
+      self, get_records{copied.end, log_begin, {}, true},
       [=, attempt = self->state.attempt](const log_piece& piece) {
         if (attempt != self->state.attempt) return;
         self->state.heard = self->clock().now();
@@ -236,8 +208,7 @@ void copy_retained(follower_pointer self, append_retained more, log_position log
         give_up(self, follow_state::lost, sentence(why));
       });
   };
-  ask<copy_appended>(self, caf::actor_cast<retained_copy_handle>(self->state.parts.commit_log),
-                     std::move(more), ask_master);
+  ask<copy_appended>(self, self->state.parts.commit_log, std::move(more), ask_master);
 }
 
 copy_plan choose_plan(log_follower_state& state, const log_extent& own, const followed_log& other) {
@@ -334,10 +305,8 @@ void ask_to_follow(follower_pointer self, const log_extent& known,
                                state.order.reign,
                                config.store.mapped_file_size_commit_log,
                                known},
-                    [=](followed_log other) {
+                    [=](const followed_log& other) {
                       self->state.heard = self->clock().now();
-                      other.log.has_messages =
-                        !self->state.describes_log || self->state.other.has_messages;
                       then(other);
                     });
 }
@@ -374,18 +343,15 @@ void ask_if_forced(follower_pointer self, const log_description& other) {
     return compare_logs(self, other);
   state.order.may_discard = false;
   if (state.last.state != follow_state::refused) return compare_logs(self, other);
-  using elected_handle = typed_handle<election_description(describe_election)>;
   const auto decide = [=](const election_description& master) {
     self->state.order.may_discard = master.is_forced;
     compare_logs(self, other);
   };
-  ask<log_description>(
-    self, caf::actor_cast<typed_handle<log_description(describe_log)>>(state.parts.host),
-    describe_log{}, [=](const log_description& own) {
-      ask<election_description>(
-        self, caf::actor_cast<elected_handle>(self->state.master),
-        describe_election{{self->state.config.broker_name}, log_fingerprint(own.log_id)}, decide);
-    });
+  ask<log_description>(self, state.parts.host, describe_log{}, [=](const log_description& own) {
+    ask<election_description>(self, self->state.master,
+                              describe_election{{self->state.config.broker_name}, 0, own.log_id},
+                              decide);
+  });
 }
 
 void dial(follower_pointer self) {
@@ -396,9 +362,7 @@ void dial(follower_pointer self) {
   ask<broker_link>(
     self, state.parts.connector, connect_broker{state.order.address}, [=](const broker_link& link) {
       self->state.master = link.handle;
-      self->state.describes_log = link.capabilities.has(capability::metadata_log);
       self->monitor(link.handle);
-      if (!self->state.describes_log) return compare_logs(self, {});
       ask<log_description>(self, link.handle, describe_log{},
                            [=](const log_description& other) { ask_if_forced(self, other); });
     });
@@ -479,8 +443,7 @@ follower_inbox::behavior_type log_follower_actor(follower_pointer self, const br
 log_follower_handle spawn_log_follower(caf::actor_system& system, const broker_config& config,
                                        log_follower_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<log_follower_handle>(
-    spawn_in(home, system, log_follower_actor, config, std::move(parts)));
+  return spawn_in(home, system, log_follower_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

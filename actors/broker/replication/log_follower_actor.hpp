@@ -2,10 +2,11 @@
 
 #include <string>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "config/broker_config.hpp"
-#include "messages/client.hpp"
-#include "messages/handles/replication.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor_system;
@@ -16,7 +17,7 @@ namespace cafmq {
 
 struct log_follower_parts {
   commit_log_handle commit_log;
-  duty_host_handle host; ///< the front door: takes the metadata
+  local_broker_handle host; ///< the front door: takes the metadata
   connector_handle connector;
   std::string address; ///< of this broker, as others reach it
   std::string copy_id;

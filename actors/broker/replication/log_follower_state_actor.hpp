@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "actors/broker/replication/log_follower_actor.hpp"
+#include "messages/copying.hpp"
 #include "messages/metadata_log.hpp"
 
 namespace cafmq {
@@ -35,8 +36,7 @@ struct log_follower_state {
   std::optional<log_position> catches_up_at; ///< where the master's log ended when copying began
 
   // Of this attempt.
-  log_description other; ///< the default for a replica of an earlier release
-  bool describes_log = false;
+  log_description other;
   log_position received;    ///< the next piece begins here
   log_position appended;    ///< all that a fetch may acknowledge
   std::int32_t fetches = 0; ///< sent, and their pieces not appended yet

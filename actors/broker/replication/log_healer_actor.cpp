@@ -14,6 +14,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/broker_status.hpp"
+#include "messages/copying.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::copying {
@@ -252,7 +253,7 @@ caf::behavior log_healer_actor(healer_pointer self, const log_healer_parts& part
   make_safe(self);
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, std::move(message.reason)); });
-  self->send(caf::actor_cast<caf::actor>(parts.cold_reader), offer_restoring{});
+  self->send(parts.cold_reader, offer_restoring{});
   wait_for_next_look(self);
   return {
     [=](healer_tick) { look_around(self); },

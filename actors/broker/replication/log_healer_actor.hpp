@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/store/store_view.hpp"
-#include "messages/client.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/connector.hpp"
 
 namespace caf {
 class actor;

@@ -18,6 +18,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::copying {
 
@@ -33,8 +34,7 @@ namespace cafmq {
 namespace {
 
 using copying::source_tick;
-using source_inbox =
-  extended_handle<log_source_handle, void(source_tick), copy_complete(await_replica_set)>;
+using source_inbox = extended_handle<log_source_handle, void(source_tick)>;
 
 constexpr std::chrono::milliseconds source_tick_interval{250};
 /// It copies only while it starts, and then leaves without a word.
@@ -310,8 +310,8 @@ void admit(source_pointer self, const follow_log& request, const caf::strong_act
     self->demonitor(former->second);
   end_waiting(state, request.member);
   state.deletions.erase(request.member);
-  state.followers[request.member] = caf::actor_cast<caf::actor_addr>(sender);
-  self->monitor(caf::actor_cast<caf::actor>(sender));
+  state.followers[request.member] = sender->address();
+  self->monitor(sender);
   state.copies.follow(request.member, request.address, request.copy_id, self->clock().now());
   state.log_end = std::max(state.log_end, answer.log.end);
   answer.reign = state.order.reign;
@@ -475,8 +475,7 @@ source_inbox::behavior_type log_source_actor(source_pointer self, const broker_c
 log_source_handle spawn_log_source(caf::actor_system& system, const broker_config& config,
                                    log_source_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<log_source_handle>(
-    spawn_in(home, system, log_source_actor, config, std::move(parts)));
+  return spawn_in(home, system, log_source_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

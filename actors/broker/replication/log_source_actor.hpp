@@ -5,11 +5,12 @@
 #include <memory>
 #include <string>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/live_config.hpp"
 #include "config/broker_config.hpp"
-#include "messages/handles/replication.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -3,10 +3,12 @@
 #include <cstdint>
 #include <string>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/copying.hpp"
 #include "messages/errors.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq {
 

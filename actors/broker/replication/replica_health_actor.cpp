@@ -45,8 +45,7 @@ void probe(pointer self, std::int64_t id, const std::string& address) {
   make_request(self, self->state.parts.connector, limit, connect_broker{address})
     .then(
       [=](const broker_link& link) {
-        if (!link.capabilities.has(capability::metadata_log)) return finish(false);
-        make_request(self, caf::actor_cast<metadata_log_handle>(link.handle), limit, describe_log{})
+        make_request(self, link.handle, limit, describe_log{})
           .then([=](const log_description&) { finish(true); }, fail);
       },
       fail);
@@ -88,10 +87,8 @@ void hand_over_for_grants(pointer self) {
   auto& state = self->state;
   if (!state.refusing_since || self->clock().now() < *state.refusing_since + 2 * state.lease)
     return;
-  // A replica that obeys no fences is of a release that reports no faults.
   const auto successor = std::ranges::find_if(state.replicas, [&](const known_replica& one) {
-    return one.id != state.config.broker_id && one.is_running && one.obeys_fences
-           && one.fault == replica_fault::none
+    return one.id != state.config.broker_id && one.is_running && one.fault == replica_fault::none
            && std::ranges::count(state.members.available(), one.id) > 0;
   });
   if (successor == state.replicas.end()) return;
@@ -115,8 +112,7 @@ void probe_peers(pointer self, bool is_wanted) {
 void read_log_id(pointer self) {
   auto& state = self->state;
   if (std::exchange(state.reads_log_id, true)) return;
-  make_request(self, caf::actor_cast<metadata_log_handle>(state.parts.metadata_store),
-               caf::infinite, describe_log{})
+  make_request(self, state.parts.metadata_store, caf::infinite, describe_log{})
     .then(
       [=](const log_description& own) {
         self->state.reads_log_id = false;
@@ -144,8 +140,7 @@ void obey_fence(pointer self, const epoch_fence& fence) {
   make_request(self, state.follower, caf::infinite, get_follow_state{})
     .then(
       [=](const follow_news&) {
-        make_request(self, caf::actor_cast<log_health_handle>(self->state.parts.commit_log),
-                     caf::infinite, get_log_health{})
+        make_request(self, self->state.parts.commit_log, caf::infinite, get_log_health{})
           .then(vote, fail);
       },
       fail);

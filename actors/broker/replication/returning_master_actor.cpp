@@ -5,11 +5,13 @@
 
 #include "actors/broker/protocol/damage_restoring.hpp"
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
-#include "actors/rules/replica_standing.hpp"
+#include "actors/rules/force_command.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/admin/cluster_info.hpp"
+#include "messages/errors.hpp"
+#include "messages/storing.hpp"
 
 // A master without controllers that starts: it takes what its slaves have and it lacks.
 
@@ -83,9 +85,7 @@ void end_reunion(pointer self) {
 
 /// Slaves may have what is damaged at the end of this log.
 void restore_end(pointer self) {
-  self
-    ->request(caf::actor_cast<caf::actor>(self->state.parts.cold_reader), caf::infinite,
-              restore_log_end{self->state.slaves})
+  self->request(self->state.parts.cold_reader, caf::infinite, restore_log_end{self->state.slaves})
     .then([=](damage_restored) { end_reunion(self); },
           [=](const caf::error&) { end_reunion(self); });
 }

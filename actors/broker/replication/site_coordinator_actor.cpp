@@ -17,6 +17,9 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/controlling.hpp"
+#include "messages/copying.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::site_coordinator {
 
@@ -102,6 +105,10 @@ site_view sites_of(const coordinator_state& state) {
 }
 
 /// No name server lists a learner as a broker, so no tool asks it.
+void add_store_problem(site_replica& to, const std::string& text) {
+  to.store_problem += (to.store_problem.empty() ? "" : "; ") + text;
+}
+
 void add_store_problems(const store_status& store, site_replica& to) {
   using type = store_finding::type;
   for (const auto& [kind, text] : findings_of(store))
@@ -123,7 +130,7 @@ void explain_waiting(const coordinator_state& state, site_replica& own) {
   }
   own.problem = "this site's stores are empty, and the other site has not reported whether it has "
                 "a copy; start or reconnect it, or turn broker.awaitOtherSite off to begin empty";
-  own.lag_ms = awaited_site_lag;
+  own.awaits_other_site = true;
 }
 
 void report(pointer self) {
@@ -161,7 +168,7 @@ void report(pointer self) {
                       "operator, merge them with cafmq store truncated STORE --resend");
   if (!state.role.is_active)
     for (const auto& broker : state.directory->uncopied_names())
-      notification.others.push_back(name_placeholder(broker));
+      notification.uncopied.push_back(broker);
   state.directory->poll(notification);
 }
 
@@ -214,9 +221,8 @@ void begin_forwarding(pointer self) {
 }
 
 void save_role(pointer self, const site_role& role, const on_done& then) {
-  using saver = typed_handle<metadata_saved(save_site_role)>;
   const auto& state = self->state;
-  make_request(self, caf::actor_cast<saver>(state.parts.duty.metadata_store), caf::infinite,
+  make_request(self, state.parts.duty.metadata_store, caf::infinite,
                save_site_role{state.config.site_name, role})
     .then(
       [=](const metadata_saved&) {
@@ -394,7 +400,7 @@ caf::result<site_replica> obey(pointer self, const move_site& order) {
   else if (order.is_active)
     adopt(self, chosen_now(state, order.generation), respond);
   else if (state.learner && role.handover.epoch == 0)
-    adopt(self, with_choice({order.generation, false}, chosen_at(role)), respond);
+    adopt(self, with_choice({order.generation, false}, role.chosen_at), respond);
   else
     hand_over_site(self, order.generation, respond);
   return promise;
@@ -469,7 +475,6 @@ inbox::behavior_type site_coordinator_actor(pointer self, const broker_config& c
     [](const return_groups&) { return groups_returned{}; },
     [](const master_told&) {},
     [](const copies_changed&) {},
-    [](const reign_changed&) {}, // controllers know only `active`
     [](const hand_over&) {},
     [=](const follow_news& notification) { take_follower_event(self, notification); },
     [=](const get_replication_status&) { return describe(self); },
@@ -487,8 +492,7 @@ namespace cafmq {
 duty_keeper_handle spawn_site_coordinator(caf::actor_system& system, const broker_config& config,
                                           site_coordinator_parts parts) {
   auto* home = parts.duty.home;
-  return caf::actor_cast<duty_keeper_handle>(
-    spawn_in(home, system, site_coordinator::site_coordinator_actor, config, std::move(parts)));
+  return spawn_in(home, system, site_coordinator::site_coordinator_actor, config, std::move(parts));
 }
 
 } // namespace cafmq

@@ -4,6 +4,7 @@
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
 #include "actors/broker/store/store_view.hpp"
+#include "messages/handles/users.hpp"
 
 namespace cafmq {
 

@@ -64,11 +64,11 @@ void site_directory::poll(const report_site& report) {
     make_request(self_, one.connector, caf::infinite, connect_name_server{one.address})
       .then(
         [=, this](const name_server_link& link) {
-          if (!link.capabilities.has(capability::site_reports))
+          if (!link.is_native)
             return fail(index, make_error(errc::not_supported,
-                                          "its version does not support learners; upgrade it"));
+                                          "Apache's name server does not support learners"));
           auto& linked = servers_[index];
-          linked.handle = caf::actor_cast<site_registry_handle>(link.handle);
+          linked.handle = link.handle;
           self_->monitor(linked.handle);
           // A report may be outdated by now.
           if (linked.is_own)
@@ -114,8 +114,7 @@ std::set<broker_name> site_directory::uncopied_names() const {
   std::set<broker_name> result;
   for (const auto& one : servers_)
     if (!one.is_own && responds(one))
-      for (const auto& told : one.listing->others)
-        result.insert(told.broker);
+      result.insert(one.listing->uncopied.begin(), one.listing->uncopied.end());
   return result;
 }
 

@@ -10,7 +10,8 @@
 #include <vector>
 
 #include "actors/rules/site_rules.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 
@@ -55,7 +56,7 @@ private:
     std::string address;
     bool is_own = false;
     connector_handle connector;
-    site_registry_handle handle{}; ///< monitored; null: not connected
+    name_server_handle handle{}; ///< monitored; null: not connected
     bool is_asked = false;
     time_point next_dial{};
     std::optional<site_listing> listing{};

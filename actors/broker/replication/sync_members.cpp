@@ -11,10 +11,10 @@ namespace cafmq {
 
 namespace {
 
-replica_set set_of(const change_replica_set& one) { return {one.change.in_sync, one.quorum}; }
+replica_set set_of(const change_in_sync& one) { return {one.in_sync, one.quorum}; }
 
-bool is_same(const change_replica_set& one, const change_replica_set& other) {
-  return set_of(one) == set_of(other) && one.change.copy_ids == other.change.copy_ids;
+bool is_same(const change_in_sync& one, const change_in_sync& other) {
+  return set_of(one) == set_of(other) && one.copy_ids == other.copy_ids;
 }
 
 } // namespace
@@ -36,15 +36,15 @@ bool sync_members::learn(const reign& now_agreed, std::int32_t quorum) {
   agreed_ = now_agreed;
   quorum_ = std::max(quorum, 0);
   missing_.clear();
-  std::erase_if(proposed_, [&](const auto& one) { return one.change.in_sync != agreed_.in_sync; });
+  std::erase_if(proposed_, [&](const auto& one) { return one.in_sync != agreed_.in_sync; });
   // Otherwise the set is proposed once more.
   const bool is_certain = proposed_.size() == 1 && proposed_.front().quorum == quorum_;
-  agreed_copy_ids_ = is_certain ? proposed_.front().change.copy_ids : std::vector<std::string>{};
+  agreed_copy_ids_ = is_certain ? proposed_.front().copy_ids : std::vector<std::string>{};
   proposed_.clear();
   return true;
 }
 
-change_replica_set sync_members::wanted_set(const policy& wanted) const {
+change_in_sync sync_members::wanted_set(const policy& wanted) const {
   assert(copies_.copy_ids.size() == copies_.in_sync.size());
   change_in_sync change{agreed_.broker, agreed_.epoch, agreed_.revision, {}, {}};
   const auto add = [&](std::int64_t member, const std::string& copy_id) {
@@ -55,14 +55,14 @@ change_replica_set sync_members::wanted_set(const policy& wanted) const {
   add(agreed_.master, own_copy_id_);
   for (std::size_t i = 0; i < copies_.in_sync.size(); ++i)
     if (copies_.in_sync[i] != agreed_.master) add(copies_.in_sync[i], copies_.copy_ids[i]);
-  const auto quorum = std::ssize(change.in_sync) > wanted.quorum ? wanted.quorum : 0;
-  return {std::move(change), quorum};
+  change.quorum = std::ssize(change.in_sync) > wanted.quorum ? wanted.quorum : 0;
+  return change;
 }
 
-std::optional<change_replica_set> sync_members::next_change(time_point now, const policy& wanted) {
+std::optional<change_in_sync> sync_members::next_change(time_point now, const policy& wanted) {
   if (pending_) return std::nullopt;
   auto next = wanted_set(wanted);
-  const auto& members = next.change.in_sync;
+  const auto& members = next.in_sync;
   assert(std::ranges::is_sorted(members) && std::ranges::binary_search(members, agreed_.master));
   assert(next.quorum < std::ssize(members));
   std::vector<std::int64_t> dropped;
@@ -79,14 +79,14 @@ std::optional<change_replica_set> sync_members::next_change(time_point now, cons
   }
   // A change whose response was lost may still be accepted: a later one settles it.
   if (proposed_.empty() && set_of(next) == replica_set{agreed_.in_sync, quorum_}
-      && next.change.copy_ids == agreed_copy_ids_)
+      && next.copy_ids == agreed_copy_ids_)
     return std::nullopt;
   return pending_ = std::move(next);
 }
 
 bool sync_members::propose() {
-  if (!pending_ || pending_->change.revision != agreed_.revision) return false;
-  assert(pending_->change.epoch == agreed_.epoch);
+  if (!pending_ || pending_->revision != agreed_.revision) return false;
+  assert(pending_->epoch == agreed_.epoch);
   // D30: acknowledgements wait for a set before the controllers hear of it.
   CAFMQ_EXPENSIVE_ASSERT(std::ranges::count(required(), set_of(*pending_)) == 1);
   if (std::ranges::none_of(proposed_, [&](const auto& one) { return is_same(one, *pending_); }))
@@ -98,8 +98,8 @@ void sync_members::settle() { pending_.reset(); }
 
 std::vector<replica_set> sync_members::required() const {
   std::vector<replica_set> sets{{agreed_.in_sync, quorum_}};
-  const auto add = [&](const change_replica_set& one) {
-    if (one.change.revision == agreed_.revision && std::ranges::count(sets, set_of(one)) == 0)
+  const auto add = [&](const change_in_sync& one) {
+    if (one.revision == agreed_.revision && std::ranges::count(sets, set_of(one)) == 0)
       sets.push_back(set_of(one));
   };
   std::ranges::for_each(proposed_, add);

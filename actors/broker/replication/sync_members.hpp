@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "messages/controlling.hpp"
 #include "messages/copying.hpp"
-#include "messages/replica_state.hpp"
 
 namespace cafmq {
 
@@ -31,7 +31,7 @@ public:
   };
 
   /// This broker leads in `now_agreed`. Members that are in sync by it get `patience` to come.
-  /// `quorum`: as in `replica_directive`.
+  /// `quorum`: as in `replica_set`; -1: not known.
   void begin(reign now_agreed, std::int32_t quorum, std::string own_copy_id, time_point patience);
   /// The controllers tell what they have agreed on. True: it is news.
   bool learn(const reign& now_agreed, std::int32_t quorum);
@@ -41,7 +41,7 @@ public:
   void see(copies_changed news) { copies_ = std::move(news); }
 
   /// The change to prepare. `required` then includes its set, and must be in force first.
-  std::optional<change_replica_set> next_change(time_point now, const policy& wanted);
+  std::optional<change_in_sync> next_change(time_point now, const policy& wanted);
   /// The set has all acknowledged records, and the change is about to be sent. False: it is
   /// outdated.
   bool propose();
@@ -55,7 +55,7 @@ public:
   const reign& agreed() const { return agreed_; }
 
 private:
-  change_replica_set wanted_set(const policy& wanted) const;
+  change_in_sync wanted_set(const policy& wanted) const;
 
   reign agreed_;
   std::int32_t quorum_ = 0;
@@ -63,10 +63,10 @@ private:
   time_point patience_{};
   std::set<std::int64_t> gone_;
   copies_changed copies_;
-  std::vector<std::int64_t> missing_;         ///< of `agreed_`
-  std::optional<change_replica_set> pending_; ///< between `next_change` and `settle`
+  std::vector<std::int64_t> missing_;     ///< of `agreed_`
+  std::optional<change_in_sync> pending_; ///< between `next_change` and `settle`
   /// Were sent at this revision. The controllers may still accept any one of them.
-  std::vector<change_replica_set> proposed_;
+  std::vector<change_in_sync> proposed_;
   /// The disks by which the members in sync are known. Empty: not known in this reign yet.
   std::vector<std::string> agreed_copy_ids_;
 };

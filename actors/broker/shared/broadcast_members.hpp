@@ -5,9 +5,9 @@
 #include <set>
 #include <vector>
 
-#include "messages/admin.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/queue_bounds.hpp"
 
 // Broadcasting consumers keep their offsets themselves. So that no queue is removed before they
 // have consumed it, the log says who they are, and the master tracks how far they are.

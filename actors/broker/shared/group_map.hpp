@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/broker/shared/persistent_map.hpp"
-#include "messages/groups.hpp"
+#include "messages/group_settings.hpp"
 
 namespace cafmq {
 

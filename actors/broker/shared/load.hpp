@@ -14,6 +14,7 @@
 #include "actors/support/site_forwarding.hpp"
 #include "messages/admin.hpp"
 #include "messages/consuming.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 
@@ -82,7 +83,7 @@ struct broker_counters {
 
   /// `topic`: where the messages are from; null: it was deleted. Tools only look, and count for
   /// nothing.
-  void count_pulled(const pull_messages& pull, const pulled_messages& found, topic_meter* topic,
+  void count_pulled(const local_pull& pull, const pulled_messages& found, topic_meter* topic,
                     topic_meter::time_point now) {
     if (pull.purpose == pull_purpose::probe) return;
     if ((found.count == 0 && found.next == pull.from) || is_tools_group(pull.group)) return;

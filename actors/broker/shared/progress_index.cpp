@@ -50,6 +50,7 @@ void reindex_group(progress_index::groups_by_topic& index, const group_name& gro
 
 void progress_index::set(group_progress progress) {
   progress.owners.clear();
+  progress.resets.clear();
   for (auto& one : progress.offsets)
     one.history = {};
   if (!std::ranges::is_sorted(progress.popped, {}, &pop_progress::queue))

@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "actors/broker/shared/persistent_map.hpp"
-#include "messages/replication.hpp"
+#include "messages/group_progress.hpp"
+#include "messages/ids.hpp"
 
 namespace cafmq {
 

@@ -34,7 +34,7 @@ public:
   /// For a response with `records` and `charge`.
   template <class Response>
   Response charged(Response response) const {
-    response.charge = charge(response.records.size());
+    response.records.charge = charge(response.records.size());
     return response;
   }
 

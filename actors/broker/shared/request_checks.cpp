@@ -12,6 +12,7 @@
 #include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 

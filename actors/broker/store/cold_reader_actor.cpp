@@ -46,9 +46,7 @@ caf::result<T> reply(caf::expected<T> answer) {
 }
 
 using cold_reader_inbox =
-  extended_handle<cold_reader_handle, void(offer_restoring), damage_restored(restore_log_end),
-                  void(resume_reads), void(posted_task), store_scanned(scan_store),
-                  scanned_selections(scan_selections)>;
+  extended_handle<cold_reader_handle, void(resume_reads), void(posted_task)>;
 
 using filter_ptr = std::shared_ptr<const property_filter>;
 
@@ -175,7 +173,7 @@ void resume_waiting(cold_reader_pointer self) {
 }
 
 /// Null: the pull wants messages whatever their properties are.
-caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const pull_messages& pull) {
+caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const local_pull& pull) {
   constexpr std::size_t known_max = 256;
   const auto& expression = pull.filter.properties;
   if (expression.empty()) return filter_ptr{};
@@ -188,7 +186,7 @@ caf::expected<filter_ptr> filter_of(cold_reader_pointer self, const pull_message
 }
 
 /// What lies before the first damaged message; `why` where that is the next one.
-void deliver_sound(cold_reader_pointer self, const store_view& view, pull_messages pull,
+void deliver_sound(cold_reader_pointer self, const store_view& view, local_pull pull,
                    const filter_ptr& filter, queue_offset damaged, caf::error why,
                    caf::typed_response_promise<pulled_messages>& promise) {
   const auto before = damaged.value - pull.from.value;
@@ -200,7 +198,7 @@ void deliver_sound(cold_reader_pointer self, const store_view& view, pull_messag
   deliver_read(self, promise, view.read(pull, filter.get()));
 }
 
-void report_if_slow(cold_reader_pointer self, const pull_messages& pull,
+void report_if_slow(cold_reader_pointer self, const local_pull& pull,
                     caf::actor_clock::time_point begun) {
   const auto now = self->clock().now();
   auto& slow = self->state.slow_pulls;
@@ -217,7 +215,7 @@ void report_if_slow(cold_reader_pointer self, const pull_messages& pull,
 
 /// Another member may have sound copies of what the disk has damaged here.
 void finish_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
-                 const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise,
+                 const local_pull& pull, caf::typed_response_promise<pulled_messages> promise,
                  const filter_ptr& filter, caf::expected<pulled_messages> found) {
   const auto& restorer = self->state.restorer;
   if (const auto& counters = self->state.counters; found && counters)
@@ -241,7 +239,7 @@ void finish_pull(cold_reader_pointer self, const std::shared_ptr<const store_vie
 
 /// Calls `done` with an error if the messages are in the tier, or the worker has failed.
 void read_in_worker(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
-                    const pull_messages& pull, const filter_ptr& filter,
+                    const local_pull& pull, const filter_ptr& filter,
                     const object_store::callback<pulled_messages>& done) {
   auto& state = self->state;
   const auto worker = state.idle_workers.back();
@@ -265,7 +263,7 @@ void read_in_worker(cold_reader_pointer self, const std::shared_ptr<const store_
 }
 
 void take_pull(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
-               const pull_messages& pull, caf::typed_response_promise<pulled_messages> promise) {
+               const local_pull& pull, caf::typed_response_promise<pulled_messages> promise) {
   const auto parsed = filter_of(self, pull);
   if (!parsed) return deliver_read<pulled_messages>(self, promise, parsed.error());
   const auto finish = [=](caf::expected<pulled_messages> found) {
@@ -357,7 +355,7 @@ cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_vi
   self->state.counters = std::move(counters);
   self->state.slow_pulls = slow_requests{slow_request};
   return {
-    [=](const pull_messages& pull) {
+    [=](const local_pull& pull) {
       return when_admitted<pulled_messages>(
         self, [=](auto& promise) { take_pull(self, view, pull, promise); });
     },
@@ -393,7 +391,7 @@ cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_vi
       return piece && piece->is_damaged ? read_after_repair(self, read) : reply(std::move(piece));
     },
     [=](const get_records& request) {
-      if (is_retained_request(request)) {
+      if (request.wants_retained) {
         const auto read = [=] { return view->read_retained(request.begin, request.end); };
         auto piece = read();
         const auto damage = view->damage();
@@ -442,13 +440,12 @@ cold_reader_handle spawn_cold_reader(caf::actor_system& system, placement where,
                                      std::shared_ptr<broker_counters> counters,
                                      std::chrono::milliseconds slow_request, read_budget responses,
                                      cold_tier tier, std::vector<caf::actor> workers) {
-  return caf::actor_cast<cold_reader_handle>(
-    where == placement::own_thread
-      ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
-                                    slow_request, std::move(responses), std::move(tier),
-                                    std::move(workers))
-      : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request,
-                     std::move(responses), std::move(tier), std::move(workers)));
+  return where == placement::own_thread
+           ? system.spawn<caf::detached>(cold_reader_actor, std::move(view), std::move(counters),
+                                         slow_request, std::move(responses), std::move(tier),
+                                         std::move(workers))
+           : system.spawn(cold_reader_actor, std::move(view), std::move(counters), slow_request,
+                          std::move(responses), std::move(tier), std::move(workers));
 }
 
 } // namespace cafmq

@@ -5,12 +5,12 @@
 #include <memory>
 #include <vector>
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/object_store.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -26,7 +26,7 @@ void commit_log_state::open_burst() {
   self->send(self, commit_burst{});
 }
 
-caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
+caf::result<send_receipt> commit_log_state::take(const local_send& batch) {
   follow_settings();
   if (!may_store()) return not_master();
   if (auto late = check_deadline(batch, now(), parts.send_timeout)) return late;
@@ -84,7 +84,7 @@ caf::result<send_receipt> commit_log_state::take(const send_batch& batch) {
 
 /// Answers a send that an earlier attempt has stored. It stays stored, whatever happens now.
 caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
-                                                    const send_batch& batch, bool wants_sync) {
+                                                    const local_send& batch, bool wants_sync) {
   const bool is_synced = !wants_sync || store().synced_end() >= store().end();
   if (is_synced || (!store().is_broken() && store().sync())) {
     auto promise = self->make_response_promise<send_receipt>();
@@ -97,7 +97,7 @@ caf::result<send_receipt> commit_log_state::confirm(const earlier_send& earlier,
                                              + store().refusal().value_or("it cannot be synced"));
 }
 
-void commit_log_state::take_unanswered(const send_batch& batch) {
+void commit_log_state::take_unanswered(const local_send& batch) {
   follow_settings();
   if (!may_store() || deleter.is_deleting(batch.topic.value)) return;
   if (auto receipt = store().append(batch, record_time()); !receipt) {
@@ -111,7 +111,7 @@ void commit_log_state::take_unanswered(const send_batch& batch) {
 }
 
 /// What there is to do for a batch once its burst is written.
-void commit_log_state::note(const send_batch& batch) {
+void commit_log_state::note(const local_send& batch) {
   charges.push_back(batch.charge);
   if (!parts.counters) return;
   if (!meter || metered_topic != batch.topic) {
@@ -355,8 +355,8 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
   self->state.last_retention_tick = self->state.now();
   self->delayed_send(self, config.clean_resource_interval, clean_store{});
   return {
-    [=](const send_batch& batch) { return self->state.take(batch); },
-    [=](const send_oneway& oneway) { self->state.take_unanswered(oneway.batch); },
+    [=](const local_send& batch) { return self->state.take(batch); },
+    [=](const local_oneway& oneway) { self->state.take_unanswered(oneway.batch); },
     [=](const watch_queue& request) { self->state.watch(request.queue); },
     [=](const get_store_status&) {
       self->state.follow_settings();
@@ -417,8 +417,8 @@ inbox::behavior_type commit_log_actor(pointer self, placement where, const store
 void log_home::expect(const caf::mailbox_element& message) {
   const auto& what = message.content();
   const bool is_quick =
-    what.match_elements<send_batch>() || what.match_elements<commit_burst>()
-    || what.match_elements<send_oneway>() || what.match_elements<watch_queue>()
+    what.match_elements<local_send>() || what.match_elements<commit_burst>()
+    || what.match_elements<local_oneway>() || what.match_elements<watch_queue>()
     || what.match_elements<get_store_status>() || what.match_elements<append_copy>()
     || what.match_elements<copies_advanced>() || what.match_elements<append_metadata>()
     || what.match_elements<confirm_log>() || what.match_elements<continue_scan>()
@@ -431,8 +431,7 @@ commit_log_handle spawn_commit_log(caf::actor_system& system, placement where,
   auto* home = parts.home;
   auto shared = std::make_shared<commit_log_parts>(std::move(parts));
   if (home != nullptr)
-    return caf::actor_cast<commit_log_handle>(
-      spawn_in(home, system, writing::commit_log_actor, where, config, shared));
+    return spawn_in(home, system, writing::commit_log_actor, where, config, shared);
   return where == placement::own_thread
            ? system.spawn<caf::detached>(writing::commit_log_actor, where, config, shared)
            : system.spawn(writing::commit_log_actor, where, config, shared);

@@ -6,12 +6,12 @@
 #include <optional>
 #include <string>
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/shared/write_lease.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/store_config.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

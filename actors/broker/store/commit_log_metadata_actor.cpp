@@ -21,7 +21,7 @@ caf::result<metadata_saved> commit_log_state::append_records(const append_metada
   // Without elections that rely on the log, the metadata files keep the grants.
   const bool is_urgent = records.has_grants && copies.rule() == copy_rule::all_copies;
   lacks_grants |= is_urgent;
-  const auto add = [&](const send_batch& batch) {
+  const auto add = [&](const local_send& batch) {
     return is_urgent ? store().append_to_full_disk(batch, time) : store().append(batch, time);
   };
   for (const auto& body : records.bodies)
@@ -57,8 +57,7 @@ caf::result<send_receipt> commit_log_state::confirm_all(const confirm_log& reque
 }
 
 void commit_log_state::tell_metadata_store() {
-  if (position_source)
-    self->send(caf::actor_cast<metadata_history_handle>(position_source), metadata_log_changed{});
+  if (position_source) self->send(position_source, metadata_log_changed{});
 }
 
 } // namespace cafmq::writing

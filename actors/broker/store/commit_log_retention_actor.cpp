@@ -63,8 +63,7 @@ void await_confirmed_log(commit_log_state& state,
   if (state.copies.rule() != copy_rule::all_copies
       || (!state.copies.lacks_replicas() && state.copies.copied() >= state.store().end()))
     return then({});
-  make_request(state.self, caf::actor_cast<metadata_writer_handle>(state.self), caf::infinite,
-               confirm_log{})
+  make_request(state.self, commit_log_handle{state.self}, caf::infinite, confirm_log{})
     .then(
       [=](const send_receipt& receipt) {
         then(receipt.status == send_status::send_ok ? caf::error{} : unconfirmed);
@@ -291,8 +290,7 @@ void commit_log_state::finish_clean() {
   if (has_led && position_source
       && (cleaned.has_expired || master_expiry.begin < store().begin())) {
     master_expiry = {store().begin(), time};
-    self->send(caf::actor_cast<metadata_history_handle>(position_source),
-               retention_applied{store().begin(), time});
+    self->send(position_source, retention_applied{store().begin(), time});
   }
   if (!is_copy) // the master reports them
     drop(cleaned.dropped);

@@ -21,8 +21,6 @@ constexpr std::int64_t scan_steps_per_second = 8;
 /// A restart repeats this much of a pass at most. A shorter pass writes nothing.
 constexpr std::chrono::seconds scan_save_interval{5};
 
-using scan_handle = typed_handle<store_scanned(scan_store)>;
-
 /// A new master delivers no timer until it has loaded all, which takes about 1.5 µs per record. The
 /// scan would compete for the CPU and the disk, and unmap the pages that the master reads.
 std::chrono::milliseconds timer_load_allowance(const store_view& view) {
@@ -54,7 +52,7 @@ void commit_log_state::scan_next() {
       return self->delayed_send(self, allowance, continue_scan{});
   const auto budget =
     std::clamp(rate / scan_steps_per_second, std::int64_t{1}, scan_step_bytes_max);
-  make_request(self, caf::actor_cast<scan_handle>(parts.cold_reader), caf::infinite,
+  make_request(self, parts.cold_reader, caf::infinite,
                scan_store{[pass = scan, budget] { pass->step(budget); }})
     .then(
       [this, rate, budget, began = now()](store_scanned) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/broker/protocol/metadata_messages.hpp"
+#include "actors/broker/protocol/replication_handles.hpp"
 #include "actors/broker/protocol/replication_messages.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
 #include "actors/broker/store/alert_table.hpp"
@@ -26,7 +27,6 @@
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/topic_deleter_actor.hpp"
 #include "messages/gateway_requests.hpp"
-#include "messages/handles/replication.hpp"
 
 namespace cafmq::writing {
 /// To itself: retention has more to do. Sends that have arrived go first.
@@ -39,10 +39,7 @@ namespace cafmq::writing {
 
 using inbox = extended_handle<commit_log_handle, void(commit_burst), void(flush_store),
                               void(clean_store), void(expire_copies), void(continue_cleaning),
-                              void(use_position_source), copy_appended(append_retained),
-                              retention_done(run_retention), metadata_saved(append_metadata),
-                              send_receipt(confirm_log), metadata_saved(catalog_change),
-                              log_health(get_log_health), void(continue_scan), void(posted_task)>;
+                              void(continue_scan), void(posted_task)>;
 
 struct commit_log_state;
 using pointer = inbox::stateful_pointer<commit_log_state>;
@@ -61,7 +58,7 @@ struct commit_log_state {
     log_position end;                                     // of its last record
     bool wants_copy = false;                              // false: with WAIT=false
     caf::actor_clock::time_point taken{};                 // at the front door
-    bool needs_replicas = false;                          // as in `send_batch`
+    bool needs_replicas = false;                          // as in `local_send`
     bool is_send = true;                                  // false: for `confirm_log`
     std::optional<caf::actor_clock::time_point> stored{}; // of one that waits for copies
   };
@@ -116,7 +113,7 @@ struct commit_log_state {
   caf::actor_clock::time_point thorough_due{};
   caf::actor_clock::time_point log_flush_due{};
 
-  position_source_handle position_source; // null: nothing is known of consumers
+  metadata_store_handle position_source; // null: nothing is known of consumers
   consumer_positions consumers;
   bool awaits_positions = false;
   log_expiry master_expiry; // as the metadata has it
@@ -158,10 +155,10 @@ struct commit_log_state {
 
   // Everything that the mailbox holds becomes one burst.
   void open_burst();
-  caf::result<send_receipt> take(const send_batch& batch);
-  caf::result<send_receipt> confirm(const earlier_send& earlier, const send_batch& batch,
+  caf::result<send_receipt> take(const local_send& batch);
+  caf::result<send_receipt> confirm(const earlier_send& earlier, const local_send& batch,
                                     bool wants_sync);
-  void take_unanswered(const send_batch& batch);
+  void take_unanswered(const local_send& batch);
   void append_failed(const caf::error& why);
   void close_burst();
   void tell_advanced(const std::vector<advanced_queue>& advanced);
@@ -170,7 +167,7 @@ struct commit_log_state {
   void tell_damage();
   void tell_change();
   void report();
-  void note(const send_batch& batch);
+  void note(const local_send& batch);
   void count_stored();
   void tell_slow(const waiting_send& send);
   void settle();

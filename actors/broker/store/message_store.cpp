@@ -156,14 +156,14 @@ void message_store::release(std::shared_ptr<const void> table) const {
 }
 
 /// What a producer may not send.
-caf::expected<void> message_store::check(const send_batch& batch) const {
+caf::expected<void> message_store::check(const local_send& batch) const {
   if (auto reason = refusal(); reason && (batch.topic.value != metadata_topic || copy_refusal()))
     return unavailable(*reason);
   const draft_limits limits{batch.was_accepted ? INT32_MAX : contents_->config.max_message_size};
   return validate_drafts(batch.drafts.span(), batch.topic.value, batch.count, limits);
 }
 
-caf::expected<send_receipt> message_store::append(const send_batch& batch, wall_time_ms now) {
+caf::expected<send_receipt> message_store::append(const local_send& batch, wall_time_ms now) {
   if (auto checked = check(batch); !checked) return checked.error();
   const auto numbered = burst_.number(batch);
   if (!numbered) return numbered.error();

@@ -33,9 +33,9 @@
 #include "actors/broker/store/store_contents.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/catalog_tracker.hpp"
+#include "messages/admin.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
-#include "messages/producing.hpp"
 
 namespace cafmq {
 
@@ -128,11 +128,11 @@ public:
   /// `commit`. Errors: message_illegal; not_supported, when one is to be delayed, but
   /// not in the topic of those that wait, or belongs to a transaction; service_not_available, when
   /// a segment cannot be made.
-  caf::expected<send_receipt> append(const send_batch& batch, wall_time_ms now);
+  caf::expected<send_receipt> append(const local_send& batch, wall_time_ms now);
   /// The same, but it ignores the limits of disk use while any space is left.
-  caf::expected<send_receipt> append_to_full_disk(const send_batch& batch, wall_time_ms now);
+  caf::expected<send_receipt> append_to_full_disk(const local_send& batch, wall_time_ms now);
   /// What an earlier attempt has stored of a batch; nullopt: nothing. Pre: no burst is open.
-  std::optional<earlier_send> find_earlier(const send_batch& batch) const {
+  std::optional<earlier_send> find_earlier(const local_send& batch) const {
     assert(!has_burst());
     return find_earlier_send(*contents_, batch);
   }
@@ -328,7 +328,7 @@ private:
   message_store(store_directory& directory, const store_config& config, store_host host);
 
   caf::expected<void> start(const std::string& abort_text, wall_time_ms now, store_writer writer);
-  caf::expected<void> check(const send_batch& batch) const;
+  caf::expected<void> check(const local_send& batch) const;
   wall_time_ms next_store_time(wall_time_ms now);
   wall_time_ms closed_at(std::size_t segment, wall_time_ms now) const;
   bool forget_checkpoint();

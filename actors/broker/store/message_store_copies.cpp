@@ -360,7 +360,7 @@ caf::expected<void> message_store::append_piece(const log_piece& piece, wall_tim
     const bool fits =
       is_record_at(checked, writer_.end())
       && checked.size + blank_bytes <= (left == 0 ? contents_->log.segment_bytes() : left);
-    // A master of an earlier release does not verify more than the body.
+    // A record can be corrupt outside of its body.
     if (const auto framed =
           checked.kind == record_kind::invalid ? check_record(bytes) : checked_record{};
         framed.kind == record_kind::valid && !matches_checksum(bytes, framed.record)) {

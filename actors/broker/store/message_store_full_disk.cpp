@@ -10,7 +10,7 @@ bool message_store::has_space_left() const {
   return !repair_.is_due() && disk_used_percent() < 100;
 }
 
-caf::expected<send_receipt> message_store::append_to_full_disk(const send_batch& batch,
+caf::expected<send_receipt> message_store::append_to_full_disk(const local_send& batch,
                                                                wall_time_ms now) {
   if (!repair_.is_disk_full() || !has_space_left()) return append(batch, now);
   repair_.set_disk_full(false);

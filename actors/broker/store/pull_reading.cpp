@@ -29,7 +29,7 @@ struct property_check {
   }
 };
 
-bool is_pull_full(const pull_messages& request, std::int32_t count, std::int64_t bytes_with_next) {
+bool is_pull_full(const local_pull& request, std::int32_t count, std::int64_t bytes_with_next) {
   return count > 0 && (count >= request.count_max || bytes_with_next > request.bytes_max);
 }
 
@@ -168,9 +168,8 @@ private:
   std::set<std::int64_t> confirmed_;
 };
 
-void collect(const store_contents& contents, const stored_queue& queue,
-             const pull_messages& request, const property_check& wanted, const examined_units& from,
-             pulled_messages& reply) {
+void collect(const store_contents& contents, const stored_queue& queue, const local_pull& request,
+             const property_check& wanted, const examined_units& from, pulled_messages& reply) {
   record_collector records{contents, queue.name, wanted};
   std::int64_t bytes = 0;
   for (const auto& unit : from.units)
@@ -219,7 +218,7 @@ void collect(const store_contents& contents, const stored_queue& queue,
 }
 
 caf::expected<void> collect_from_tier(const store_contents& contents, const local_queue& queue,
-                                      const pull_messages& request, const property_check& wanted,
+                                      const local_pull& request, const property_check& wanted,
                                       tier_access* tier, pulled_messages& reply) {
   const auto catalog = contents.sealed.tier.catalog();
   const auto* entry = catalog->find(queue);
@@ -277,7 +276,7 @@ caf::error catalog_incomplete() {
 }
 
 caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,
-                              const pull_messages& request, const property_filter* condition,
+                              const local_pull& request, const property_filter* condition,
                               tier_access* tier, pulled_messages& reply) {
   assert(reply.min <= request.from && request.from < reply.max);
   const auto count =

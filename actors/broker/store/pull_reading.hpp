@@ -2,6 +2,7 @@
 
 #include "actors/broker/store/store_contents.hpp"
 #include "messages/consuming.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 
@@ -15,7 +16,7 @@ caf::error catalog_incomplete();
 /// files or the tier. Pre: `reply` has the bounds, and the offset lies within them. Errors:
 /// io_error, service_not_available.
 caf::expected<void> read_pull(const store_contents& contents, const stored_queue& queue,
-                              const pull_messages& request, const property_filter* condition,
+                              const local_pull& request, const property_filter* condition,
                               tier_access* tier, pulled_messages& reply);
 
 } // namespace cafmq

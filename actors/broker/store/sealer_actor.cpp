@@ -8,7 +8,9 @@
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "messages/codec/record_checksum.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq {
 
@@ -54,7 +56,7 @@ void copy_next(sealer_inbox::stateful_pointer<sealer_state> self,
         || round->contents->directory.used_percent() <= round->request.disk_percent_max);
   if (!self->state.is_copying) return;
   const auto entry = round->missing.extract(round->missing.begin()).value();
-  pull_messages pull;
+  local_pull pull;
   pull.group.value = tools_group;
   pull.topic = entry.first.topic;
   pull.queue = entry.first.id;
@@ -91,7 +93,7 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
   tier.post = self->state.tasks->poster();
   tier.has_lease = [=] { return !lease || lease->holds(self->clock().now()); };
   tier.commit = [=](catalog_change change, const object_store::callback<void>& done) {
-    if (const auto writer = caf::actor_cast<catalog_writer_handle>(self->state.writer))
+    if (const auto writer = caf::actor_cast<commit_log_handle>(self->state.writer))
       make_request(self, writer, caf::infinite, std::move(change))
         .then([=](const metadata_saved&) { done(caf::unit); },
               [=](const caf::error& why) { done(why); });
@@ -104,7 +106,7 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
       return run_job{};
     },
     [=](tier_round& round) {
-      self->state.writer = caf::actor_cast<caf::actor_addr>(self->current_sender());
+      self->state.writer = sender_address(self);
       self->state.uploader->advance(std::move(round));
     },
     [=](tier_check& check) { self->state.uploader->watch(std::move(check)); },
@@ -123,10 +125,9 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
 
 sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uploader_parts tier,
                            std::shared_ptr<const write_lease> lease) {
-  return caf::actor_cast<sealer_handle>(
-    where == placement::own_thread
-      ? system.spawn<caf::detached>(sealer_actor, std::move(tier), std::move(lease))
-      : system.spawn(sealer_actor, std::move(tier), std::move(lease)));
+  return where == placement::own_thread
+           ? system.spawn<caf::detached>(sealer_actor, std::move(tier), std::move(lease))
+           : system.spawn(sealer_actor, std::move(tier), std::move(lease));
 }
 
 } // namespace cafmq

@@ -1,11 +1,11 @@
 #pragma once
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/write_lease.hpp"
 #include "actors/broker/store/posted_task_actor.hpp"
 #include "actors/broker/store/sealed/sealing_job.hpp"
 #include "actors/broker/store/tier/tier_uploader.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
@@ -19,8 +19,6 @@ struct copy_popped {
 
 using sealer_handle =
   typed_handle<run_job(run_job), void(tier_round), void(tier_check), void(copy_popped)>;
-/// The sender of a `tier_round`. Errors: is_slave, service_not_available.
-using catalog_writer_handle = typed_handle<metadata_saved(catalog_change)>;
 
 /// Starts the background job of a store, which writes retained files and maintains the tier. It
 /// fills in `post`, `commit` and `has_lease` of `tier`.

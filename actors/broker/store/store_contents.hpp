@@ -24,6 +24,7 @@
 #include "actors/broker/store/sealed/sealed_catalog.hpp"
 #include "config/store_config.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
 #include "messages/metadata_log.hpp"

@@ -125,7 +125,7 @@ queue_offset store_view::shown_max(const local_queue& queue) const {
   return found ? found->units.shown_max() : queue_offset{};
 }
 
-bool store_view::is_cold(const pull_messages& request) const {
+bool store_view::is_cold(const local_pull& request) const {
   const auto epoch = request.history.log_epoch;
   if (epoch != 0 && epoch != log_epoch()) return true; // old offsets are looked up in the units
   auto found = contents_->queues.find(request.topic.value, request.queue);
@@ -139,14 +139,14 @@ bool store_view::is_cold(const pull_messages& request) const {
               < contents_->log_end.load(std::memory_order_relaxed) - recent_log_bytes;
 }
 
-std::optional<pulled_messages> store_view::read_resident(const pull_messages& request) const {
+std::optional<pulled_messages> store_view::read_resident(const local_pull& request) const {
   if (is_cold(request)) return std::nullopt;
   auto answer = read(request);
   // Damaged messages may be restored first.
   return answer && answer->damaged.empty() ? std::optional{std::move(*answer)} : std::nullopt;
 }
 
-caf::expected<pulled_messages> store_view::read(const pull_messages& request,
+caf::expected<pulled_messages> store_view::read(const local_pull& request,
                                                 const property_filter* condition,
                                                 tier_access* tier) const {
   if (const auto light = light_reader::of(*contents_, request.topic))

@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "actors/rules/selection_index.hpp"
-#include "messages/admin.hpp"
+#include "messages/admin/message_queries.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/consuming.hpp"
 #include "messages/message.hpp"
+#include "messages/queue_bounds.hpp"
 #include "messages/replication.hpp"
 
 namespace cafmq {
@@ -52,15 +53,15 @@ public:
   /// `request.history`, an offset behind what was kept is answered with history_changed. The
   /// answer's history has the topic of the request's. `condition`: what the request's filter says
   /// on properties; null: nothing. Error: io_error.
-  caf::expected<pulled_messages> read(const pull_messages& request,
+  caf::expected<pulled_messages> read(const local_pull& request,
                                       const property_filter* condition = nullptr,
                                       tier_access* tier = nullptr) const;
   /// The same where it needs no disk; nullopt where it might, or where reading failed: then it is
   /// the cold reader's.
-  std::optional<pulled_messages> read_resident(const pull_messages& request) const;
+  std::optional<pulled_messages> read_resident(const local_pull& request) const;
   /// Whether `read` may wait for the disk, or has to look into messages: what was written since the
   /// store was opened, and not long ago, is in the system's memory.
-  bool is_cold(const pull_messages& request) const;
+  bool is_cold(const local_pull& request) const;
   /// The offset for a time, within min..max (RocketMQ 5: ConsumeQueue.getOffsetInQueueByTime).
   queue_offset search(const local_queue& queue, wall_time_ms time, time_boundary boundary) const;
   caf::expected<queue_offset> search(const search_offset& request, tier_access& tier) const;

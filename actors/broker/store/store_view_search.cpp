@@ -13,6 +13,7 @@
 #include "actors/broker/store/store_clock.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/admin.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/key_copies.hpp"
@@ -232,7 +233,7 @@ void add_retained_matches(const store_contents& contents, const query_messages& 
 } // namespace
 
 caf::expected<new_key_copies> without_outdated_copies(const store_contents& contents,
-                                                      const send_batch& copies) {
+                                                      const local_send& copies) {
   new_key_copies result{copies, {}};
   auto& batch = result.batch;
   batch.count = 0;

@@ -67,7 +67,7 @@ caf::result<queues_removed> topic_deleter::remove(const topic_name& topic) {
   else if (log_.store().is_broken() || log_.store().synced_end() >= deletion.log_end)
     run(deletion, done);
   else
-    make_request(self, caf::actor_cast<commit_log_handle>(self), caf::infinite, sync_log{})
+    make_request(self, commit_log_handle{self}, caf::infinite, sync_log{})
       .then([=, this](const log_synced&) { run(deletion, done); }, continuation{done});
   return promise;
 }

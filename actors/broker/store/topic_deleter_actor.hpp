@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "actors/broker/protocol/replication_messages.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
 #include "actors/broker/store/message_store.hpp"
 

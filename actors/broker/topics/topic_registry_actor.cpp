@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/added_queues.hpp"
 #include "actors/rules/change_text.hpp"

@@ -8,6 +8,7 @@
 
 #include "actors/broker/context/broker_context_actor.hpp"
 #include "actors/broker/context/snapshot_worker_actor.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/topics/topic_journal.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_configs.hpp"

@@ -3,6 +3,7 @@
 #include "actors/client/consumer/consumer_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/send_receipt.hpp"
 
 // A consumer's letters to its brokers, and to the keeper of its offsets.
 

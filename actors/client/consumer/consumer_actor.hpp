@@ -9,6 +9,7 @@
 #include "actors/client/consumer/shared_batch.hpp"
 #include "actors/support/ports.hpp"
 #include "config/client_config.hpp"
+#include "messages/client.hpp"
 #include "messages/client_consuming.hpp"
 
 namespace cafmq {

@@ -6,6 +6,9 @@
 #include "actors/support/log.hpp"
 #include "messages/client_consuming.hpp"
 #include "messages/client_events.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 

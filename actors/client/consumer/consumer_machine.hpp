@@ -11,6 +11,7 @@
 
 #include "actors/client/consumer/consumer_effects.hpp"
 #include "actors/client/consumer/queue_consumer.hpp"
+#include "messages/names.hpp"
 
 namespace cafmq {
 

@@ -6,6 +6,7 @@
 
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 
 namespace cafmq::consuming {
 
@@ -91,7 +92,7 @@ void consumer_state::link(const broker_name& broker, const broker_handle& handle
 /// A remoting link makes assignments itself, and goes on after it is replaced. Its offsets are
 /// those of a former master, and its revisions cannot be compared with the present link's.
 void consumer_state::assigned(const queue_assignment& assignment) {
-  const auto sender = caf::actor_cast<caf::actor_addr>(self->current_sender());
+  const auto sender = sender_address(self);
   if (std::find(former_links.begin(), former_links.end(), sender) != former_links.end()) return;
   machine->assigned(assignment, now());
   pump();

@@ -11,7 +11,11 @@
 #include <type_traits>
 #include <vector>
 
+#include "messages/client.hpp"
 #include "messages/client_consuming.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq::consuming {
 

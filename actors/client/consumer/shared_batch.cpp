@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "messages/batch_messages.hpp"
+
 namespace cafmq {
 
 std::vector<failed_place> places_of(const std::vector<queue_offset>& failed) {

@@ -1,7 +1,7 @@
 #pragma once
-
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
+#include "messages/ids.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/subscription.hpp"
 
 namespace cafmq {
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "messages/admin/recall.hpp"
 #include "messages/client_producing.hpp"
 #include "messages/message_carrier.hpp"
 

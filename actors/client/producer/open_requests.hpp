@@ -8,6 +8,7 @@
 #include <string>
 
 #include "messages/client_producing.hpp"
+#include "messages/producing.hpp"
 #include "messages/received_message.hpp"
 
 namespace cafmq {

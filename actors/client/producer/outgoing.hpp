@@ -9,9 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "messages/delayed_batches.hpp"
 #include "messages/errors.hpp"
 #include "messages/message.hpp"
-#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 #include "messages/send_result.hpp"
 
 namespace cafmq {

@@ -61,20 +61,7 @@ inbox::behavior_type producer_actor(producer_pointer self,
   };
 }
 
-/// Programs that leave them at their defaults rely on a burst of any size being accepted.
-bool has_buffer_settings(const producer_config& config) {
-  const producer_config defaults;
-  return !config.block_when_full
-         || config.back_pressure_for_async_send_num != defaults.back_pressure_for_async_send_num
-         || config.back_pressure_for_async_send_size != defaults.back_pressure_for_async_send_size;
-}
-
 } // namespace
-
-producer_handle spawn_producer(caf::actor_system& system, producer_parts parts) {
-  const bool is_bounded = has_buffer_settings(parts.config);
-  return spawn_producer(system, std::move(parts), {.is_bounded = is_bounded});
-}
 
 message_producer spawn_producer(caf::actor_system& system, producer_parts parts,
                                 actor_send_options options) {

@@ -2,14 +2,17 @@
 
 #include <caf/fwd.hpp>
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "actors/client/client_news.hpp"
 #include "actors/client/producer/message_encoder.hpp"
+#include "actors/client/producer/message_producer.hpp"
 #include "actors/client/producer/outgoing.hpp"
 #include "actors/client/producer/transaction_endings.hpp"
 #include "actors/support/ports.hpp"
 #include "config/client_config.hpp"
+#include "messages/client.hpp"
 #include "messages/client_producing.hpp"
 
 namespace cafmq {
@@ -32,6 +35,25 @@ struct transaction_port {
   std::function<void(transaction_question)> ask{};
 };
 
+/// Traces what actors send through a producer. Empty functions trace nothing.
+struct send_tracer {
+  /// Takes the results; none if the send has failed.
+  using completion = std::function<void(std::span<const send_result>)>;
+
+  std::function<completion(std::span<const message>, bool half)> sending{};
+  std::function<void(const end_transaction&)> ending{};
+};
+
+/// How a producer treats the sends in its mailbox. A full buffer refuses them, because an actor
+/// cannot be blocked.
+struct actor_send_options {
+  /// They wait for a slow broker or a quota, in order, as the buffered sends of an outbox do. Only
+  /// for a producer without an outbox.
+  bool waits_for_broker = false;
+  send_tracer tracer{};
+  client_id reply_address{}; ///< the id by which brokers know its connection; empty: `parts.id`
+};
+
 /// What a producer actor is given.
 struct producer_parts {
   producer_config config;
@@ -49,6 +71,7 @@ struct producer_parts {
 
 /// A producer: takes sends from actors as messages, and from a program's threads through its
 /// outbox.
-producer_handle spawn_producer(caf::actor_system& system, producer_parts parts);
+message_producer spawn_producer(caf::actor_system& system, producer_parts parts,
+                                actor_send_options options = {});
 
 } // namespace cafmq

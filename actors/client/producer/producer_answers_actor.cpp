@@ -2,6 +2,7 @@
 
 #include "actors/client/producer/producer_state_actor.hpp"
 #include "actors/support/request_actor.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq::producing {
 

@@ -3,7 +3,8 @@
 
 #include "actors/client/producer/producer_state_actor.hpp"
 #include "config/planted_bug.hpp"
-#include "messages/admin/topic_recall.hpp"
+#include "messages/connector.hpp"
+#include "messages/name_server.hpp"
 #include "messages/operations.hpp"
 
 // Sends that come as messages from other actors, and their recall.
@@ -40,7 +41,7 @@ template <class Done>
 void submit_to(producer_state& producer, actor_send wanted, Done done) {
   const auto& options = producer.options;
   const auto count = std::ssize(wanted.messages);
-  if (options.is_bounded && !producer.budget.has_room(count))
+  if (!producer.budget.has_room(count))
     return done(send_outcome{make_error(
       errc::system_busy, "the producer's buffer is full (backPressureForAsyncSendNum or -Size); "
                          "wait for the responses to earlier sends")});
@@ -83,12 +84,7 @@ void recall_at(producer_state& producer, const std::string& address, const recal
   make_request(self, producer.parts->client, limit, connect_broker{address})
     .then(
       [=](const broker_link& link) {
-        // A local handle stands for a remoting connection, which has no capabilities.
-        if (link.handle.node() != self->node() && !link.capabilities.has(capability::topic_recall))
-          return make_request(self, link.handle, limit, recall_message{wanted.msg_id})
-            .then(done, done);
-        make_request(self, caf::actor_cast<topic_recall_handle>(link.handle), limit,
-                     recall_in_topic{wanted.msg_id, wanted.queue.topic})
+        make_request(self, link.handle, limit, recall_message{wanted.msg_id, wanted.queue.topic})
           .then(done, done);
       },
       done);

@@ -11,15 +11,14 @@
 #include <vector>
 
 #include "actors/client/outage_watch.hpp"
-#include "actors/client/producer/actor_send_options.hpp"
 #include "actors/client/producer/open_requests.hpp"
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/client/producer/send_batcher.hpp"
 #include "actors/client/producer/send_budget.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
-#include "actors/support/send_request_actor.hpp"
 #include "messages/admin/recall.hpp"
+#include "messages/groups.hpp"
 #include "messages/message_carrier.hpp"
 
 // The inside of a producer. producer_sends_actor.cpp has the sends of other actors;
@@ -174,7 +173,7 @@ struct producer_state {
   /// open.
   void transmit(send_batcher::batch& batch) {
     auto number = batch.number;
-    request_send(self, batch.broker, batch.capabilities, std::move(batch.request))
+    make_request(self, batch.broker, caf::infinite, std::move(batch.request))
       .then(
         [=, this](const send_receipt& receipt) {
           sends->succeeded(number, receipt);

@@ -125,7 +125,6 @@ void send_batcher::place(topic_state& topic, outgoing send, std::span<const std:
 void send_batcher::gather(lane& to, outgoing send, std::span<const std::uint8_t> records) {
   if (send.left_in_doubt && repeat_where_stored(to, send, records)) return;
   if (to.sends.empty()) to.behind = last_number_;
-  if (send.delay != not_delayed && to.broker->takes_delayed_alone) send.alone = true;
   to.sends.add(std::move(send), records);
   list(to);
 }
@@ -208,7 +207,6 @@ void send_batcher::show_lanes(topic_state& topic) {
       known.rests = false; // that was the other one
       known.busy = caf::error{};
       known.broker->is_slave = false;
-      known.broker->takes_delayed_alone = false;
       known.broker->rests_until.reset();
     }
     known.where = destination(queue, *topic.view);
@@ -306,10 +304,7 @@ send_batcher::batch send_batcher::make_batch(lane& of) {
     of.keeps_order |= send.choice != nullptr && send.holds_room && config_.block_when_full;
     if (has_message_group(send)) request.layout = of.layout;
   }
-  if (const auto& known = of.topic->view->capabilities; request.layout != 0) {
-    of.keeps_order = true;
-    if (known.contains(of.queue.broker)) result.capabilities = known.at(of.queue.broker);
-  }
+  of.keeps_order |= request.layout != 0;
   request.wait_store = content.sends.front().wait_store;
   request.half = content.sends.front().half;
   request.drafts = content.drafts;

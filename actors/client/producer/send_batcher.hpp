@@ -81,7 +81,6 @@ public:
     std::uint64_t number = 0;
     broker_handle broker;
     send_batch request;
-    capability_set capabilities{}; ///< of the broker, if the request has a layout
   };
   /// Room of the outbox that ended sends have given back.
   struct room {
@@ -158,7 +157,6 @@ private:
     bool silent = false;                          // others are preferred until it answers
     bool is_slave = false;                        // by its last answer
     std::optional<time_point> rests_until{};      // a slave: nothing leaves before
-    bool takes_delayed_alone = false;             // it has refused a batch of delayed messages
     time_point progressed_at{};                   // as precise as the calls of `expire`
     time_point extended_for{}; // the progress for which deadlines were last extended
     std::uint64_t newest_answered = 0;

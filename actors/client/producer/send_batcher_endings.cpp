@@ -73,9 +73,7 @@ void send_batcher::failed(std::uint64_t number, const caf::error& why, time_poin
   if (code == errc::topic_not_exist || code == errc::no_permission
       || code == errc::invalid_parameter)
     doubt(landed->to->queue.topic, refresh_interval, now);
-  const bool is_unsupported = code == errc::not_supported && landed->content.is_delayed_batch();
-  if (is_unsupported) landed->to->broker->takes_delayed_alone = true;
-  if (is_unsupported || (code == errc::message_illegal && landed->content.sends.size() > 1))
+  if (code == errc::message_illegal && landed->content.sends.size() > 1)
     try_alone(std::move(*landed));
   else
     refused(std::move(*landed), why, now);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "messages/client_producing.hpp"
+#include "messages/handles/broker.hpp"
 
 namespace cafmq {
 

@@ -55,7 +55,8 @@ struct apache_name_server_state {
   std::map<topic_name, topic_route> subscribed; ///< as last sent
 };
 
-using apache_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_apache)>;
+using apache_inbox =
+  extended_handle<translated_name_server, void(frames_received), void(poll_apache)>;
 using apache_pointer = apache_inbox::stateful_pointer<apache_name_server_state>;
 using registration_promise = caf::typed_response_promise<broker_registered>;
 
@@ -220,7 +221,7 @@ auto responder(caf::typed_response_promise<Reply> promise) {
 /// Opens the connection; the actor exits when that closes.
 template <class Self>
 void own_line(Self* self, const line_maker& line) {
-  self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
+  self->state.line = line(caf::actor_cast<line_end>(self->ctrl()));
   self->monitor(self->state.line);
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
 }
@@ -275,11 +276,6 @@ caf::behavior apache_broker(caf::stateful_actor<apache_broker_state>* self,
       return caf::message{};
     });
   return {
-    // The response of a release that does not replicate users.
-    [=](const access_request&) {
-      return access_answer{static_cast<std::int32_t>(remoting::response_code::invalid_parameter),
-                           why};
-    },
     [](const frames_received&) {},
   };
 }

@@ -2,7 +2,8 @@
 
 #include <string>
 
-#include "messages/topic.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::remote {
 

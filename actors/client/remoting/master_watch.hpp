@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "messages/topic.hpp"
+#include "messages/ids.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::remote {
 

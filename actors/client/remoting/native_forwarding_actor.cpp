@@ -3,7 +3,7 @@
 #include <caf/response_promise.hpp>
 #include <utility>
 
-#include "messages/request_rows.hpp"
+#include "messages/requests/request_rows.hpp"
 
 namespace cafmq::remote {
 
@@ -28,12 +28,11 @@ void forward_native_requests(caf::scheduled_actor* self, native_sender send) {
     [send = std::move(send)](caf::scheduled_actor* who,
                              caf::message_view& message) -> caf::result<caf::message> {
       const auto* row = find_request_row(message.content());
-      if (row == nullptr || row->senders == request_senders::nodes) {
+      if (row == nullptr) {
         if (who->current_message_id().is_request()) return remoting::nodes_only_error();
         return caf::message{};
       }
-      call what{remoting::request_code::native_request,
-                {{remoting::native_type_field, std::string{row->name}}},
+      call what{remoting::request_code::native_request, remoting::native_fields(row->name),
                 remoting::encode_native(*row->request, message.content().get(0))};
       send(std::move(what), native_responder(row, who->make_response_promise()));
       return caf::delegated<caf::message>{};

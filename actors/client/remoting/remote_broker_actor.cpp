@@ -308,7 +308,7 @@ void watch_proxy(remote_pointer self) {
 void connect(remote_pointer self, remote_broker_parts parts) {
   auto& state = self->state;
   state.calls.emplace(parts.who, parse_endpoint(parts.address).proxied);
-  state.line = parts.line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
+  state.line = parts.line(self);
   state.parts.emplace(std::move(parts));
   self->monitor(state.line);
   self->set_down_handler([=](caf::down_msg& down) {

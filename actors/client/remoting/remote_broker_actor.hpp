@@ -5,6 +5,7 @@
 
 #include "actors/client/remoting/remote_line.hpp"
 #include "messages/handles/broker.hpp"
+#include "messages/ids.hpp"
 
 namespace cafmq::remote {
 

@@ -16,6 +16,8 @@
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/handles/groups.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq::remote {
 

@@ -37,8 +37,7 @@ std::vector<char> remote_calls::tell(call what) {
 void remote_calls::log_in(const std::function<void(std::vector<char>)>& send) {
   if (!who_.may_log_in || who_.access_key.empty() || !proxied_.value.empty()) return;
   const auto step = [](std::string_view type, std::string body) {
-    return call{remoting::request_code::native_request,
-                {{remoting::native_type_field, std::string{type}}},
+    return call{remoting::request_code::native_request, remoting::native_fields(type),
                 std::move(body)};
   };
   send(ask(step(remoting::challenge_type, {}), [=, this](const remoting::command& challenge) {

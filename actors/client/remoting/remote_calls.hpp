@@ -24,7 +24,7 @@ struct call {
 template <class Request>
 call native_call(const Request& request) {
   return {remoting::request_code::native_request,
-          {{remoting::native_type_field, std::string{remoting::native_type<Request>}}},
+          remoting::native_fields(remoting::native_type<Request>),
           remoting::encode_native(request)};
 }
 

@@ -7,6 +7,7 @@
 #include "actors/client/remoting/native_forwarding_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/controlling.hpp"
 
 namespace cafmq::remote {
 
@@ -42,7 +43,7 @@ caf::behavior remote_controller(caf::event_based_actor* self, const std::string&
         },
         [=](const caf::error& why) { then(why); });
   });
-  return {[](const controller_tick&) {}}; // an actor without a handler would exit
+  return {[](caf::unit_t) {}}; // an actor without a handler would exit
 }
 
 } // namespace

@@ -7,6 +7,7 @@
 #include "actors/rules/client_software.hpp"
 #include "actors/rules/queue_allocation.hpp"
 #include "messages/errors.hpp"
+#include "messages/popping.hpp"
 #include "messages/remoting/sender_software.hpp"
 
 namespace cafmq::remote {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "messages/handles/typed_handle.hpp"
-#include "messages/topic.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::remote {
 

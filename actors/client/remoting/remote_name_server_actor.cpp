@@ -61,8 +61,9 @@ struct name_server_state {
   bool has_client_addresses = false;
 };
 
-using server_inbox = extended_handle<name_server_handle, void(frames_received), void(poll_again),
-                                     void(broker_connection_changed), void(check_connection)>;
+using server_inbox =
+  extended_handle<translated_name_server, void(frames_received), void(poll_again),
+                  void(broker_connection_changed), void(check_connection)>;
 using server_pointer = server_inbox::stateful_pointer<name_server_state>;
 
 void send_call(server_pointer self, call what, remote_calls::reader then) {
@@ -230,7 +231,7 @@ server_inbox::behavior_type remote_name_server(server_pointer self, const line_m
   self->state.mode = mode;
   self->state.calls.emplace(std::move(who));
   self->state.routes = routes;
-  self->state.line = line(caf::actor_cast<line_end>(caf::actor_cast<caf::actor>(self)));
+  self->state.line = line(self);
   self->monitor(self->state.line);
   self->set_down_handler([=](caf::down_msg& down) { self->quit(std::move(down.reason)); });
   if (mode == routing::extended) watch_connection(self);

@@ -9,12 +9,14 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/codec/retry_origin.hpp"
+#include "messages/delayed_batches.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
 #include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq::remote {
 

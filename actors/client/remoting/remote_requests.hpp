@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "actors/client/remoting/remote_calls.hpp"
-#include "messages/admin.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/consuming.hpp"
 #include "messages/groups.hpp"
 #include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::remote {
 

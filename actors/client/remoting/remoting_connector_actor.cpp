@@ -38,10 +38,9 @@ using connector_pointer = connector_inbox::stateful_pointer<remoting_connector_s
 name_server_link add_name_server(connector_pointer self, const line_maker& line) {
   auto& state = self->state;
   const auto proxy =
-    spawn_remote_name_server(self->system(), line, state.parts.who,
-                             caf::actor_cast<route_listener>(self), state.parts.routes);
+    spawn_remote_name_server(self->system(), line, state.parts.who, self, state.parts.routes);
   state.name_servers.emplace(proxy.id(), proxy);
-  return {proxy};
+  return {proxy, false};
 }
 
 void tell_name_servers(connector_pointer self, const broker_connection_changed& notification) {
@@ -59,7 +58,7 @@ broker_link add_broker(connector_pointer self, const std::string& address, const
   state.brokers.emplace(proxy.id(), listener);
   state.addresses.emplace(proxy.id(), address);
   tell_name_servers(self, {address, true});
-  return {proxy};
+  return {proxy, false};
 }
 
 line_maker direct_line(line_maker make) {
@@ -130,8 +129,7 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
       });
     },
     [=](const connect_controller& to) {
-      return controller_link{spawn_remote_controller(self->system(), to.address,
-                                                     caf::actor_cast<relay_directory>(self))};
+      return controller_link{spawn_remote_controller(self->system(), to.address, self)};
     },
     [=](list_relays) {
       relay_list result;
@@ -148,7 +146,7 @@ connector_inbox::behavior_type remoting_connector(connector_pointer self,
 
 connector_handle spawn_remoting_connector(caf::actor_system& system,
                                           remoting_connector_parts parts) {
-  return caf::actor_cast<connector_handle>(system.spawn(remoting_connector, std::move(parts)));
+  return system.spawn(remoting_connector, std::move(parts));
 }
 
 } // namespace cafmq::remote

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "actors/client/remoting/remote_line.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq::remote {
 

@@ -12,16 +12,17 @@
 #include <optional>
 #include <set>
 
-#include "actors/client/routing/connector_settings.hpp"
 #include "actors/client/routing/link_table.hpp"
 #include "actors/client/routing/name_server_choice_actor.hpp"
 #include "actors/client/routing/route_cache.hpp"
 #include "actors/rules/client_software.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "messages/admin/cluster_info.hpp"
 #include "messages/admin/topic_overview.hpp"
 #include "messages/admin/users.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq {
 
@@ -61,9 +62,9 @@ struct client_state {
   std::deque<waiting_question> questions;
 
   link_table links;
+  bool is_native = true;                                                // of all links
   std::set<std::string> dialling;                                       // addresses
   std::map<std::string, broker_handle> linked;                          // by address
-  std::map<std::string, capability_set> capabilities;                   // by address
   std::map<std::string, broker_name> masters;                           // by address
   std::map<broker_name, std::chrono::steady_clock::time_point> lost_at; // masters
   // Brokers that somebody asked for, and no topic needs, by address.
@@ -154,7 +155,7 @@ struct client_state {
       .then(
         [=, this](const broker_link& link) {
           dialling.erase(address);
-          capabilities[address] = link.capabilities;
+          is_native = link.is_native;
           self->monitor(link.handle);
           if (links.is_wanted(address))
             broker_linked(address, link.handle);
@@ -182,9 +183,9 @@ struct client_state {
   /// A link for tools.
   caf::result<broker_link> lend(const std::string& address) {
     if (auto link = linked.find(address); link != linked.end())
-      return broker_link{link->second, capabilities[address]};
+      return broker_link{link->second, is_native};
     if (auto link = lent.find(address); link != lent.end())
-      return broker_link{link->second, capabilities[address]};
+      return broker_link{link->second, is_native};
     auto promise = self->make_response_promise<broker_link>();
     lending[address].push_back(promise);
     dial(address);
@@ -207,10 +208,10 @@ struct client_state {
     show_all();
   }
 
-  /// Over the remoting protocol, which has no capabilities, the heartbeats say it.
+  /// Over the remoting protocol, the heartbeats say it.
   void announce_at(const std::string& address) {
-    if (!own_id.value.empty() && takes_announcements(capabilities[address]))
-      caf::anon_send(linked.at(address), announcement_of(own_id, own_software()));
+    if (!own_id.value.empty() && is_native)
+      caf::anon_send(linked.at(address), announce_client{own_id, own_software()});
   }
 
   /// Programs hear of masters only: slaves help, and nothing stands still without them.
@@ -280,7 +281,7 @@ struct client_state {
   void unwatch(const topic_name& topic) {
     auto i = watchers.find(topic);
     if (i == watchers.end()) return;
-    i->second.erase(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+    i->second.erase(sender_address(self));
     if (i->second.empty()) forget(i);
   }
 
@@ -307,7 +308,6 @@ struct client_state {
         if (id == 0) view.addresses[broker.broker] = address;
         auto link = linked.find(address);
         if (link == linked.end()) continue;
-        if (id == 0) view.capabilities[broker.broker] = capabilities.at(address);
         if (id == 0)
           view.brokers[broker.broker] = link->second;
         else if (routes.is_read(view.topic))
@@ -420,27 +420,12 @@ inbox::behavior_type client_actor(client_pointer self, const client_config& conf
   };
 }
 
-/// `spawn_client` cannot return an error, so each operation reports this one.
-connector_handle::behavior_type refusing_connector(const std::string& ignored) {
-  const auto why = make_error(errc::no_permission, "spawn_client with this connector would ignore "
-                                                     + ignored + "; use cafmq::actor_client");
-  return {
-    [=](const connect_name_server&) -> caf::result<name_server_link> { return why; },
-    [=](const connect_broker&) -> caf::result<broker_link> { return why; },
-    [=](const connect_controller&) -> caf::result<controller_link> { return why; },
-  };
-}
-
 } // namespace
 
 client_handle spawn_client(caf::actor_system& system, client_config config,
                            connector_handle connector, random_source random, event_port tell,
                            client_id id) {
   if (config.namesrv_addr.empty()) config.namesrv_addr = {"127.0.0.1:9876"};
-  const auto* dialer = connector ? caf::actor_cast<caf::abstract_actor*>(connector) : nullptr;
-  if (const auto* native = dynamic_cast<const connector_settings*>(dialer))
-    if (const auto ignored = native->ignored_setting(config); !ignored.empty())
-      connector = system.spawn(refusing_connector, ignored);
   return system.spawn(client_actor, std::move(config), std::move(connector), std::move(random),
                       std::move(tell), std::move(id));
 }

@@ -6,6 +6,7 @@
 #include "actors/support/ports.hpp"
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq {
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/batch_messages.hpp"
 #include "messages/ids.hpp"
 
 namespace cafmq {

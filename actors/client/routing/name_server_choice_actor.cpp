@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "actors/support/log.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "messages/errors.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq {
 
@@ -60,10 +62,8 @@ void name_server_choice::dial_at(std::size_t index) {
 void name_server_choice::connect(std::size_t index, const on_link& then,
                                  const on_error& otherwise) {
   const auto ask_status = [=, this](const name_server_link& link) {
-    if (addresses_.size() < 2 || !link.capabilities.has(capability::reachability))
-      return then(link, true);
-    make_request(self_, caf::actor_cast<reachability_handle>(link.handle), pause,
-                 get_name_server_status{})
+    if (addresses_.size() < 2 || !link.is_native) return then(link, true);
+    make_request(self_, link.handle, pause, get_name_server_status{})
       .then([=](const name_server_status& status) { then(link, status.obstacle.empty()); },
             [=](const caf::error&) { then(link, false); });
   };
@@ -98,8 +98,7 @@ void name_server_choice::use(const name_server_link& link, std::size_t index) {
   server_ = link.handle;
   linked_at_ = now();
   self_->monitor(server_);
-  if (addresses_.size() < 2 || !link.capabilities.has(capability::reachability))
-    next_check_ = time_point::max();
+  if (addresses_.size() < 2 || !link.is_native) next_check_ = time_point::max();
   log::debug("name-server-linked", "name server ", log::as{"address", address_at(index)},
              " is used");
   on_.linked();
@@ -134,8 +133,7 @@ bool name_server_choice::take_down(const caf::actor_addr& who) {
 }
 
 void name_server_choice::take_status(const name_server_status& notification) {
-  const bool is_current =
-    server_ && self_->current_sender() == caf::actor_cast<caf::strong_actor_ptr>(server_);
+  const bool is_current = server_ && sender_address(self_) == server_.address();
   if (is_current && addresses_.size() > 1 && !notification.obstacle.empty()) try_another();
 }
 
@@ -167,8 +165,7 @@ void name_server_choice::check_readiness() {
     next_check_ = now() + pause;
     if (!status.obstacle.empty()) try_another();
   };
-  make_request(self_, caf::actor_cast<reachability_handle>(server_), caf::infinite,
-               get_name_server_status{})
+  make_request(self_, server_, caf::infinite, get_name_server_status{})
     .then(take, [take](const caf::error&) { take({}); });
 }
 

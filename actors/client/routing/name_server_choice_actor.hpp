@@ -12,6 +12,7 @@
 #include "actors/support/request_actor.hpp"
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
+#include "messages/connector.hpp"
 #include "messages/reachability.hpp"
 
 namespace cafmq {

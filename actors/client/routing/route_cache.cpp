@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "messages/topic.hpp"
+
 namespace cafmq {
 
 namespace {

@@ -205,7 +205,7 @@ void pass(pointer self, state::call& to, const broker_name& broker,
                            }),
                pop_outcome::done);
   received_batch batch{broker, content, expression.tags()};
-  batch.content.charge = nullptr; // the broker may be in this process
+  batch.content.records.charge = nullptr; // the broker may be in this process
   to.promise.deliver(std::move(batch));
 }
 
@@ -433,8 +433,7 @@ caf::expected<simple_consumer_handle> spawn_simple_consumer(caf::actor_system& s
     if (!parsed) return parsed.error();
     all.insert_or_assign(one.topic, std::move(*parsed));
   }
-  return caf::actor_cast<simple_consumer_handle>(
-    system.spawn(receiving::simple_consumer_actor, std::move(parts), std::move(all)));
+  return system.spawn(receiving::simple_consumer_actor, std::move(parts), std::move(all));
 }
 
 } // namespace cafmq

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "config/client_config.hpp"
+#include "messages/client.hpp"
 #include "messages/client_popping.hpp"
 
 namespace cafmq {

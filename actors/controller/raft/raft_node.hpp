@@ -13,6 +13,7 @@
 
 #include "actors/controller/raft/raft_disk.hpp"
 #include "actors/support/ports.hpp"
+#include "messages/controlling.hpp"
 
 namespace cafmq {
 

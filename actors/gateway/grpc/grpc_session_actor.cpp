@@ -229,7 +229,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     self->state.relay->take_down(down.source);
   });
   self->monitor(parts.client);
-  self->send(caf::actor_cast<readiness_source_handle>(parts.name_server), watch_readiness{});
+  self->send(parts.name_server, watch_readiness{});
   session_facts client;
   client.client_address = parts.place.address;
   client.client_port = parts.place.port;
@@ -356,7 +356,7 @@ std::vector<std::string_view> served_methods() {
 
 client_session spawn_session(caf::actor_system& system, session_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<client_session>(spawn_in(home, system, session_actor, std::move(parts)));
+  return spawn_in(home, system, session_actor, std::move(parts));
 }
 
 } // namespace cafmq::gateway::grpc

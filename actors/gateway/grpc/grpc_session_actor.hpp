@@ -20,7 +20,7 @@ inline constexpr char first_byte = 'P';
 
 struct session_parts {
   client_connection client; ///< its input is any bytes, not whole frames
-  name_server_handle name_server;
+  local_name_server_handle name_server;
   client_place place;
   wall_clock clock;
   std::string refusal{}; ///< not empty: every call is refused with it

@@ -18,7 +18,7 @@
 #include "actors/gateway/grpc/wire_values.hpp"
 #include "actors/gateway/send_admission.hpp"
 #include "actors/rules/renewals.hpp"
-#include "messages/choosing_members.hpp"
+#include "messages/name_server.hpp"
 #include "messages/name_server_readiness.hpp"
 
 namespace cafmq::gateway::grpc {

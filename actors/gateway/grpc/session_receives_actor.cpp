@@ -194,9 +194,7 @@ void pop(pointer self, const std::shared_ptr<receive>& wanted);
 std::optional<reclaim_popped> needed_reclaim(member& who, const receive& wanted,
                                              const relay_attempt& attempt) {
   const bool is_ordered = is_lite_consumer(who) || (who.group && who.group->consume_orderly);
-  if (!wanted.renews || !is_ordered || !attempt.port().has(capability::pop_reclaims)
-      || planted(bug::skip_reclaim))
-    return std::nullopt;
+  if (!wanted.renews || !is_ordered || planted(bug::skip_reclaim)) return std::nullopt;
   const auto& broker = attempt.queue().broker;
   const auto process = attempt.port().broker_address();
   if (std::exchange(who.reclaimed[{wanted.pop.topic, broker}], process) == process)

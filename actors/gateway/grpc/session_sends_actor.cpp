@@ -87,7 +87,7 @@ std::size_t announced_bytes(const checked_send& send) {
 bool unpack_if_permitted(pointer self, const call& to, const relay_attempt& attempt,
                          checked_send& send) {
   if (std::ranges::none_of(send.messages, &checked_send::one_message::is_packed)) return true;
-  send_batch batch;
+  local_send batch;
   batch.topic = send.topic;
   if (const auto why = attempt.port().authorize(attempt.who(), batch)) {
     attempt(why);
@@ -135,7 +135,7 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     if (!unpack_if_permitted(self, to, attempt, *send)) return;
     auto prepared = prepare(*send, attempt.queue().id, attempt.facts(), self->state.parts->clock());
     if (!prepared) return attempt(prepared.error());
-    auto& batch = std::get<send_batch>(prepared->letter);
+    auto& batch = std::get<local_send>(prepared->letter);
     batch.layout = send->layout;
     batch.deadline = to.deadline;
     const bool is_half = batch.half;

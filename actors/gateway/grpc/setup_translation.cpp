@@ -8,6 +8,7 @@
 #include "actors/rules/subscription_expression.hpp"
 #include "messages/lite.hpp"
 #include "messages/popping.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::gateway::grpc {
 

@@ -4,9 +4,9 @@
 
 #include "actors/gateway/grpc/wire_values.hpp"
 #include "actors/rules/client_software.hpp"
-#include "messages/groups.hpp"
+#include "messages/group_settings.hpp"
 #include "messages/message_type.hpp"
-#include "messages/topic.hpp"
+#include "messages/topic_route.hpp"
 
 // What a client learns before it sends or receives: routes, assignments and settings.
 

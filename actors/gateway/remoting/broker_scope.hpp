@@ -8,7 +8,6 @@
 #include <string>
 
 #include "messages/admin/cluster_info.hpp"
-#include "messages/name_server.hpp"
 
 namespace cafmq::gateway {
 

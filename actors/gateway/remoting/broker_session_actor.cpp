@@ -97,7 +97,7 @@ caf::error check_batch(session_pointer self, const command& request, const princ
     code == request_code::send_message || code == request_code::send_reply;
   request_fields fields{request};
   if (!fields.is_true(has_long_names ? "batch" : "m")) return {};
-  send_batch batch;
+  local_send batch;
   batch.topic.value = fields.text(has_long_names ? "topic" : "b");
   if (fields.problem()) return fields.problem();
   if (auto why = self->state.broker.authorize(who, batch)) return why;
@@ -117,7 +117,7 @@ void take_send(session_pointer self, const command& request, const request_conte
   if (first) read = read_send(request, parts->facts, parts->keys, parts->clock(), first);
   if (!read) return refuse(self, to, read.error());
   if (first || is_repeated_send(request, to)) mark_repeated(*read);
-  if (auto* batch = std::get_if<send_batch>(&read->letter))
+  if (auto* batch = std::get_if<local_send>(&read->letter))
     batch->deadline =
       request.is_oneway() ? send_admission::time_point::max() : self->state.admission.deadline();
   self->state.sends.submit(to.who, std::move(*read), {self, to});
@@ -459,7 +459,7 @@ std::vector<request_code> served_request_codes() {
 
 client_session spawn_broker_session(caf::actor_system& system, broker_session_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<client_session>(spawn_in(home, system, broker_session, std::move(parts)));
+  return spawn_in(home, system, broker_session, std::move(parts));
 }
 
 } // namespace cafmq::gateway

@@ -18,7 +18,7 @@ namespace cafmq::gateway {
 
 struct broker_session_parts {
   client_connection client;
-  broker_handle broker;
+  gateway_host_handle broker;
   session_facts facts;
   wall_clock clock;
   unique_key_source keys; ///< for messages without a key of their own

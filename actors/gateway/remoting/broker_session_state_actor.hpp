@@ -24,7 +24,6 @@
 #include "actors/security/connection_login.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/choosing_members.hpp"
-#include "messages/consuming.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/bodies.hpp"
 

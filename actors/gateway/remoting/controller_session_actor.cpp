@@ -50,8 +50,7 @@ auto refusal_of(pointer self, const answer_slip& to) {
 
 template <class Request>
 auto ask(pointer self, Request request) {
-  return make_request(self, caf::actor_cast<whole_controller_handle>(self->state.parts.controller),
-                      request_limit, std::move(request));
+  return make_request(self, self->state.parts.controller, request_limit, std::move(request));
 }
 
 void show_metadata(pointer self, const answer_slip& to) {
@@ -159,8 +158,7 @@ client_session::behavior_type session_actor(pointer self, controller_session_par
 
 client_session spawn_controller_session(caf::actor_system& system, controller_session_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<client_session>(
-    spawn_in(home, system, controller_session::session_actor, std::move(parts)));
+  return spawn_in(home, system, controller_session::session_actor, std::move(parts));
 }
 
 } // namespace cafmq::gateway

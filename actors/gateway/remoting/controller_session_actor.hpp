@@ -4,7 +4,7 @@
 #include <string>
 
 #include "actors/gateway/remoting/client_link.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
 
 namespace cafmq::gateway {
 

@@ -19,19 +19,16 @@ struct broker_verdicts {
 };
 
 void ask_for_verdict(caf::scheduled_actor* self, const broker_handle& broker,
-                     const access_request& check, const std::shared_ptr<broker_verdicts>& verdicts,
+                     const check_signature& check, const std::shared_ptr<broker_verdicts>& verdicts,
                      const countdown& open) {
   constexpr std::chrono::seconds limit{2};
   make_request(self, broker, limit, check)
     .then(
-      [=](const access_answer& said) {
-        if (said.code == 0)
-          verdicts->user = said.remark;
-        else if (said.code == static_cast<std::int32_t>(remoting::response_code::no_permission))
-          verdicts->refusal = make_error(errc::no_permission, said.remark);
+      [=](const signature_checked& said) {
+        if (said.refusal.empty())
+          verdicts->user = said.user;
         else
-          verdicts->refusal = make_error(
-            errc::no_permission, "the broker's version cannot authenticate users for another node");
+          verdicts->refusal = make_error(errc::no_permission, said.refusal);
         open.finish();
       },
       [=](const caf::error& why) {
@@ -49,7 +46,9 @@ delegated_authorization::delegated_authorization(const remoting::command& reques
     : is_trusted_(place.is_trusted) {
   const auto address = address_of_client(place.address, place.host);
   claimed_ = {std::string{credentials_of(request, address).user}, address.text(), place.port};
-  check_ = signature_check(request, claimed_, topic);
+  check_ = {{}, std::string{request.body}, claimed_.host, topic};
+  for (const auto& [name, value] : request.fields)
+    check_.fields.emplace(name, value);
 }
 
 void delegated_authorization::ask(caf::scheduled_actor* self,

@@ -6,10 +6,9 @@
 
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/support/audit_actor.hpp"
-#include "messages/access.hpp"
-#include "messages/admin/users.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/remoting/command.hpp"
+#include "messages/user_exchange.hpp"
 
 namespace cafmq::gateway {
 
@@ -29,7 +28,7 @@ public:
 
 private:
   audit::origin claimed_;
-  access_request check_;
+  check_signature check_;
   bool is_trusted_;
 };
 

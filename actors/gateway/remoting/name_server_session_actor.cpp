@@ -33,7 +33,7 @@
 #include "messages/remoting/proxy_fields.hpp"
 #include "messages/remoting/refusal.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/server_messages.hpp"
+#include "messages/wire/all_messages.hpp"
 
 namespace cafmq::gateway {
 
@@ -75,9 +75,7 @@ void refuse(pointer self, const answer_slip& to, const caf::error& why) {
   reply(self, to, remoting::refusal_response(why));
 }
 
-name_server_local_handle local_name_server(pointer self) {
-  return caf::actor_cast<name_server_local_handle>(self->state.parts.name_server);
-}
+local_name_server_handle local_name_server(pointer self) { return self->state.parts.name_server; }
 
 template <class Request, class OnReply>
 void ask_locally(pointer self, const answer_slip& to, Request request, OnReply on_reply) {
@@ -97,8 +95,7 @@ void ask(pointer self, const answer_slip& to, Request request, BodyOf body_of) {
 /// tools that ask for none stay connected.
 void close_unless_ready(pointer self) {
   if (!std::exchange(self->state.watches_readiness, true))
-    self->send(caf::actor_cast<readiness_source_handle>(self->state.parts.name_server),
-               watch_readiness{});
+    self->send(self->state.parts.name_server, watch_readiness{});
 }
 
 void find_route(pointer self, const answer_slip& to, const get_ordered_route& query) {
@@ -120,8 +117,7 @@ void find_route(pointer self, const answer_slip& to, const get_ordered_route& qu
 
 template <class OnReply>
 void ask_with_addresses(pointer self, const answer_slip& to, OnReply on_reply) {
-  make_request(self, caf::actor_cast<address_registry_handle>(self->state.parts.name_server),
-               caf::infinite, get_client_addresses{true})
+  make_request(self, self->state.parts.name_server, caf::infinite, get_client_addresses{true})
     .then(on_reply, [=](const caf::error& why) { refuse(self, to, why); });
 }
 
@@ -152,8 +148,7 @@ void when_permitted(pointer self, const command& request, const answer_slip& to,
                     const broker_name& broker, const topic_name& topic, const on_permitted& go_on) {
   const delegated_authorization check{request, self->state.parts.place, topic};
   const auto refused = [=](const caf::error& why) { refuse(self, to, why); };
-  make_request(self, caf::actor_cast<broker_lookup_handle>(self->state.parts.name_server),
-               caf::infinite, find_responsible_brokers{broker})
+  make_request(self, self->state.parts.name_server, caf::infinite, find_responsible_brokers{broker})
     .then([=](const responsible_brokers& found) { check.ask(self, found.brokers, go_on, refused); },
           refused);
 }
@@ -166,8 +161,7 @@ void change_writers(pointer self, const command& request, const answer_slip& to,
     return reply(self, to, {response_code::system_error, sentence(fields.problem())});
   when_permitted(self, request, to, wish.broker, {}, [=](const audit::origin& from) {
     audit::change(from, change_text(wish), "done"); // the name server refuses none
-    make_request(self, caf::actor_cast<name_server_desk>(self->state.parts.name_server),
-                 caf::infinite, wish)
+    make_request(self, self->state.parts.name_server, caf::infinite, wish)
       .then(
         [=](const writers_admitted& done) {
           const auto* const name = may_write ? "addTopicCount" : "wipeTopicCount";
@@ -327,10 +321,9 @@ constexpr std::size_t announced_topics_max = 256;
 
 /// It names only the topic, so that there is one way to get a route.
 void announce(pointer self, const topic_name& topic) {
-  if (self->state.output.ask(
-        request_code::native_request,
-        {{remoting::native_type_field, std::string{remoting::native_type<topic_route_changed>}}},
-        remoting::encode_native(topic_route_changed{{topic, {}, {}}})))
+  if (self->state.output.ask(request_code::native_request,
+                             remoting::native_fields(remoting::native_type<topic_route_changed>),
+                             remoting::encode_native(topic_route_changed{{topic, {}, {}}})))
     self->send(self, send_routes{});
 }
 
@@ -339,7 +332,7 @@ template <class Request>
 void pass_native(pointer self, const answer_slip& to, const audit::origin& from,
                  const Request& message) {
   using response = typename request_traits<Request>::response;
-  const auto server = caf::actor_cast<whole_name_server_handle>(self->state.parts.name_server);
+  const auto server = self->state.parts.name_server;
   std::string action;
   if constexpr (administrative_change<Request>) action = change_text(message);
   if constexpr (std::is_same_v<response, no_response>) {
@@ -384,6 +377,8 @@ void serve_native(pointer self, const command& request, const answer_slip& to) {
 }
 
 void take_native(pointer self, const command& request, const answer_slip& to) {
+  if (const auto why = remoting::check_native_version(request))
+    return reply(self, to, remoting::native_failure(why));
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
   const auto serve_as = [&](auto kind) {
     serve_native<typename decltype(kind)::type>(self, request, to);
@@ -466,8 +461,7 @@ inbox::behavior_type name_server_session(pointer self, name_server_session_parts
 client_session spawn_name_server_session(caf::actor_system& system,
                                          name_server_session_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<client_session>(
-    spawn_in(home, system, name_server_session, std::move(parts)));
+  return spawn_in(home, system, name_server_session, std::move(parts));
 }
 
 } // namespace cafmq::gateway

@@ -10,7 +10,7 @@ namespace cafmq::gateway {
 
 struct name_server_session_parts {
   client_connection client;
-  name_server_handle name_server;
+  local_name_server_handle name_server;
   caf::execution_unit* home = nullptr;
   client_place place{};
   std::string proxy_address{}; ///< that routes name for all brokers; empty: their own

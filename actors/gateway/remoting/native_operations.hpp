@@ -5,17 +5,16 @@
 
 #include "actors/rules/change_text.hpp"
 #include "messages/remoting/native_request.hpp"
-#include "messages/request_table.hpp"
+#include "messages/requests/all_requests.hpp"
 
 namespace cafmq::gateway {
 
 /// Whether the session of `Server` takes it in a `request_code::native_request`. A broker also
 /// takes the requests for its controllers.
 template <request_receiver Server, class Request>
-inline constexpr bool
-  is_native_operation = request_traits<Request>::senders != request_senders::nodes
-                        && (request_traits<Request>::receiver == request_receiver::name_server)
-                             == (Server == request_receiver::name_server);
+inline constexpr bool is_native_operation = (request_traits<Request>::receiver
+                                             == request_receiver::name_server)
+                                            == (Server == request_receiver::name_server);
 
 template <request_receiver Server, class Request, class Serve>
 bool serve_if_named([[maybe_unused]] std::string_view type, [[maybe_unused]] const Serve& serve) {

@@ -17,6 +17,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "actors/support/sender_actor.hpp"
 #include "messages/admin/users.hpp"
 #include "messages/name_server_readiness.hpp"
 #include "messages/name_server_start.hpp"
@@ -52,7 +53,8 @@ struct state {
   static inline const char* name = "proxy_session";
 
   forwarder_parts parts;
-  std::string address; ///< empty: it is a forwarder
+  local_name_server_handle name_server; ///< null: it is a forwarder
+  std::string address;                  ///< empty: it is a forwarder
   client_id forwarded_client;
   /// The one broker that this connection is for; empty: all. nullopt before the first request.
   std::optional<std::string> only_broker;
@@ -118,8 +120,7 @@ void ask_registrations(pointer self) {
     self->state.table.note_registrations();
     act(self);
   };
-  make_request(self, caf::actor_cast<name_server_start_handle>(self->state.parts.directory),
-               caf::infinite, await_registrations{})
+  make_request(self, self->state.name_server, caf::infinite, await_registrations{})
     .then(take, take);
 }
 
@@ -134,7 +135,7 @@ caf::error unreachable(const std::string& address, const std::string& why) {
                     "the broker at " + address + " cannot be reached: " + why);
 }
 
-void open_at(pointer self, const proxy_table::opening& wanted, const tunnel_broker_handle& broker) {
+void open_at(pointer self, const proxy_table::opening& wanted, const broker_handle& broker) {
   const auto& place = self->state.parts.place;
   open_tunnel request{place.address,
                       place.port,
@@ -159,28 +160,9 @@ void open_at(pointer self, const proxy_table::opening& wanted, const tunnel_brok
       });
 }
 
-/// Version 1.0 answers the probe with an error code, or without users with no_permission.
-void probe(pointer self, const proxy_table::opening& wanted, const tunnel_broker_handle& broker) {
-  const auto too_old = [=] {
-    fail_opening(self, wanted.tunnel,
-                 unreachable(wanted.address, "its version does not support the proxy; upgrade it"),
-                 true);
-  };
-  make_request(self, broker, opening_limit, access_request{tunnel_probe_code})
-    .then(
-      [=](const access_answer& said) {
-        said.code == 0 ? open_at(self, wanted, broker) : too_old();
-      },
-      [=](const caf::error& why) {
-        if (code_of(why) == errc::no_permission) return too_old();
-        fail_opening(self, wanted.tunnel, unreachable(wanted.address, sentence(why)), false);
-      });
-}
-
 void find_and_open(pointer self, const proxy_table::opening& wanted) {
   const auto take = [=](const responsible_brokers& found) {
-    if (!found.brokers.empty())
-      return probe(self, wanted, caf::actor_cast<tunnel_broker_handle>(found.brokers.front()));
+    if (!found.brokers.empty()) return open_at(self, wanted, found.brokers.front());
     fail_opening(self, wanted.tunnel,
                  unreachable(wanted.address, "no CafMQ broker is connected from there"), false);
   };
@@ -230,9 +212,9 @@ void pass_to_name_server(pointer self, const remoting::command& request,
   auto& session = self->state;
   const auto& parts = session.parts;
   if (!session.routes)
-    session.routes = spawn_name_server_session(
-      self->system(), {parts.client, caf::actor_cast<name_server_handle>(parts.directory),
-                       parts.home, parts.place, session.address});
+    session.routes =
+      spawn_name_server_session(self->system(), {parts.client, self->state.name_server, parts.home,
+                                                 parts.place, session.address});
   self->send(session.routes,
              client_input{{request.frame.begin(), request.frame.end()}, {}, false, to.permit});
   session.table.expect_brokers();
@@ -262,8 +244,7 @@ void take_key_query(pointer self, const remoting::command& request,
     self->state.table.take_request(*query, std::move(route), to, self->clock().now());
     act(self);
   };
-  make_request(self, caf::actor_cast<name_server_handle>(self->state.parts.directory),
-               caf::infinite, get_topic_route{topic})
+  make_request(self, self->state.name_server, caf::infinite, get_topic_route{topic})
     .then(pass_on, [=](const caf::error&) { pass_on({}); });
 }
 
@@ -273,8 +254,7 @@ void add_brokers_of(pointer self, const topic_name& topic) {
     self->state.table.scope().end_lookup(route);
     act(self);
   };
-  make_request(self, caf::actor_cast<name_server_handle>(self->state.parts.directory),
-               caf::infinite, get_topic_route{topic})
+  make_request(self, self->state.name_server, caf::infinite, get_topic_route{topic})
     .then(take, [=](const caf::error&) { take({}); });
 }
 
@@ -382,21 +362,23 @@ void take_down(pointer self, const caf::down_msg& down) {
 }
 
 void take_output(pointer self, const tunnel_output& output) {
-  const auto id = tunnel_at(self->state, caf::actor_cast<caf::actor_addr>(self->current_sender()));
+  const auto id = tunnel_at(self->state, sender_address(self));
   if (id == 0) return;
   self->state.table.take_output(id, output.frames, self->clock().now());
-  act(self, output.charge);
+  act(self, output.frames.charge);
 }
 
 inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
+                                   const local_name_server_handle& name_server,
                                    const std::string& address) {
   make_safe(self);
+  self->state.name_server = name_server;
   self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down); });
   self->monitor(parts.client);
   if (address.empty())
     self->state.table = proxy_table{std::exchange(parts.memberships, {})};
   else
-    self->send(caf::actor_cast<readiness_source_handle>(parts.directory), watch_readiness{});
+    self->send(self->state.name_server, watch_readiness{});
   self->state.admission = send_admission{parts.place.send_timeout};
   self->state.parts = std::move(parts);
   self->state.address = address;
@@ -424,19 +406,16 @@ inbox::behavior_type proxy_session(pointer self, forwarder_parts parts,
 namespace cafmq::gateway {
 
 client_session spawn_proxy_session(caf::actor_system& system, proxy_session_parts parts) {
-  forwarder_parts own{std::move(parts.client),
-                      caf::actor_cast<broker_directory>(parts.name_server),
-                      {},
-                      std::move(parts.place),
-                      parts.home};
-  return caf::actor_cast<client_session>(
-    spawn_in(parts.home, system, proxy::proxy_session, std::move(own), std::move(parts.address)));
+  forwarder_parts own{
+    std::move(parts.client), parts.name_server, {}, std::move(parts.place), parts.home};
+  return spawn_in(parts.home, system, proxy::proxy_session, std::move(own), parts.name_server,
+                  std::move(parts.address));
 }
 
 forwarder_handle spawn_forwarder(caf::actor_system& system, forwarder_parts parts) {
   auto* home = parts.home;
-  return caf::actor_cast<forwarder_handle>(
-    spawn_in(home, system, proxy::proxy_session, std::move(parts), std::string{}));
+  return spawn_in(home, system, proxy::proxy_session, std::move(parts), local_name_server_handle{},
+                  std::string{});
 }
 
 } // namespace cafmq::gateway

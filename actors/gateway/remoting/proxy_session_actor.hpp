@@ -5,8 +5,10 @@
 
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/client_memberships.hpp"
+#include "messages/admin/cluster_info.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/handles/name_server.hpp"
+#include "messages/name_server.hpp"
 
 namespace cafmq::gateway {
 
@@ -17,8 +19,8 @@ using broker_directory = typed_handle<cluster_info(get_cluster_info), void(subsc
 
 struct proxy_session_parts {
   client_connection client;
-  name_server_handle name_server; ///< of this process
-  std::string address;            ///< host:port that routes name for all brokers
+  local_name_server_handle name_server; ///< of this process
+  std::string address;                  ///< host:port that routes name for all brokers
   client_place place{};
   caf::execution_unit* home = nullptr;
 };

@@ -15,7 +15,6 @@
 #include "actors/gateway/remoting/client_memberships.hpp"
 #include "actors/gateway/remoting/relayed_requests.hpp"
 #include "actors/gateway/remoting/request_route.hpp"
-#include "messages/name_server.hpp"
 #include "messages/remoting/command.hpp"
 
 namespace cafmq::gateway {

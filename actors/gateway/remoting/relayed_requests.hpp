@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/producing.hpp"
 #include "messages/remoting/command.hpp"
 
 namespace cafmq::gateway {

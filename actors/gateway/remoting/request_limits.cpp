@@ -6,12 +6,15 @@
 #include <utility>
 
 #include "actors/gateway/client_limits.hpp"
+#include "messages/admin/topic_stats.hpp"
+#include "messages/client_producing.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/consuming.hpp"
 #include "messages/remoting/frame.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/request_rows.hpp"
+#include "messages/requests/request_rows.hpp"
 
 namespace cafmq::gateway {
 
@@ -109,9 +112,11 @@ caf::error check_json(std::string_view text) {
 
 caf::error check_body(const remoting::command& request) {
   const remoting::request_code code{request.code};
-  if (has(sends, code) || code == pull_message || code == lite_pull_message
-      || native_type_of(request) == "cafmq::return_messages"
-      || remoting::name_server_code{request.code} == remoting::name_server_code::register_broker)
+  if (
+    has(sends, code) || code == pull_message || code == lite_pull_message
+    || native_type_of(request)
+         == remoting::native_type<
+           return_messages> || remoting::name_server_code{request.code} == remoting::name_server_code::register_broker)
     return {};
   if (auto why =
         check_limit(request.body.size(),

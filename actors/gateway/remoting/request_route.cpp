@@ -3,7 +3,7 @@
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/request_rows.hpp"
+#include "messages/requests/request_rows.hpp"
 
 namespace cafmq::gateway {
 

@@ -102,7 +102,7 @@ caf::expected<translated_send> read_send(const remoting::command& request,
       return refused;
   auto prepared = prepare_send(send, facts, keys, now);
   if (prepared) prepared->sent.is_records = is_records;
-  if (auto* batch = prepared ? std::get_if<send_batch>(&prepared->letter) : nullptr)
+  if (auto* batch = prepared ? std::get_if<local_send>(&prepared->letter) : nullptr)
     batch->layout = layout;
   constexpr std::int64_t clients_default = 4; // it leaves the choice to the broker's settings
   if (prepared && facts.creates_topics && queues > 0 && queues != clients_default)

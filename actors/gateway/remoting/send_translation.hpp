@@ -4,10 +4,9 @@
 #include <optional>
 
 #include "actors/gateway/send_preparation.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/recall.hpp"
-#include "messages/producing.hpp"
 #include "messages/remoting/command.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::gateway {
 

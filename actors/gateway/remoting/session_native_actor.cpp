@@ -8,9 +8,8 @@
 #include "messages/remoting/login.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/request_fields.hpp"
-#include "messages/server_messages.hpp"
 #include "messages/sites.hpp"
-#include "messages/super_user_requests.hpp"
+#include "messages/wire/all_messages.hpp"
 
 namespace cafmq::gateway {
 
@@ -39,7 +38,7 @@ void serve_native(session_pointer self, const command& request, const request_co
   auto message = remoting::decode_native<Request>(request.body);
   if (!message) return failed(message.error());
   const auto& broker = self->state.broker;
-  if constexpr (needs_super_user<Request>) {
+  if constexpr (request_traits<Request>::needs_super_user) {
     if (const auto why = check_super_user(broker, to.who)) return failed(why);
   }
   if constexpr (std::is_same_v<Request, join_consumer_group>) {
@@ -65,10 +64,10 @@ void serve_native(session_pointer self, const command& request, const request_co
   } else if constexpr (std::is_same_v<Request, update_group>) {
     broker.read_or_update(to.who, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, recall_message>) {
-    broker.recall_by_key(to.who, message->unique_key, done, failed);
-  } else if constexpr (std::is_same_v<Request, recall_in_topic>) {
-    broker.request(to.who, recall_message{message->unique_key, message->topic, message->due}, done,
-                   failed);
+    if (message->topic.value.empty())
+      broker.recall_by_key(to.who, message->unique_key, done, failed);
+    else
+      broker.request(to.who, *message, done, failed);
   } else if constexpr (std::is_same_v<Request, return_messages>) {
     // The stored message is returned, not the client's copy, which nothing has validated.
     const auto found = check_record(message->records.span());
@@ -100,6 +99,8 @@ void serve_login(session_pointer self, const command& request, const request_con
 } // namespace
 
 void take_native(session_pointer self, const command& request, const request_context& to) {
+  if (const auto why = remoting::check_native_version(request))
+    return answer(self, to, remoting::native_failure(why));
   const auto type = remoting::request_fields{request}.text_or(remoting::native_type_field, {});
   if (type == remoting::challenge_type || type == remoting::login_type)
     return serve_login(self, request, to, type);

@@ -102,7 +102,7 @@ void ask_other_client(session_pointer self, const command& request, const reques
   const client_id client{std::string{fields.text("clientId")}};
   if (fields.problem()) return refuse(self, to, fields.problem());
   if (!is_permitted(self, to, administer_broker{})) return;
-  const auto other = caf::actor_cast<caf::actor>(self->state.parts->clients->session_of(client));
+  const auto other = caf::actor_cast<other_session>(self->state.parts->clients->session_of(client));
   const bool is_look = static_cast<request_code>(request.code) == request_code::get_running_info;
   if (!other && is_look)
     return show_own_member(self, client, {std::string{fields.text("consumerGroup")}}, to);
@@ -112,7 +112,7 @@ void ask_other_client(session_pointer self, const command& request, const reques
       {response_code::system_error,
        "client " + client.value
          + " cannot be queried: it is not online here, or it is not a RocketMQ client"});
-  const auto session = caf::actor_cast<other_session>(other);
+  const auto& session = other;
   client_question question{request.code, {}, std::string{request.body}};
   for (const auto& [name, value] : request.fields)
     if (name != remoting::signature_field) // the other client could replay it
@@ -131,8 +131,6 @@ client_software software_of(const command& request) {
   const auto language = remoting::language_of(request);
   if (const auto* own = request.find(remoting::own_version_field))
     return stated_software(language, *own);
-  // Earlier releases of CafMQ's client state a version of RocketMQ.
-  if (request.is_from_cafmq) return stated_software(language, {});
   return stated_software(language, remoting::release_name(request.version));
 }
 
@@ -192,7 +190,7 @@ void report_broadcast_positions(session_pointer self, const commit_wanted& wante
                             {"jstackEnable", "false"},
                             {remoting::wants_positions_field, wanted.broker.value}},
                            {}};
-  make_request(self, caf::actor_cast<other_session>(self), caf::infinite, std::move(question))
+  make_request(self, other_session{self}, caf::infinite, std::move(question))
     .then(report, [=](const caf::error&) { report({}); });
 }
 

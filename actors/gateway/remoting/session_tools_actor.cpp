@@ -147,8 +147,8 @@ void change_topics(session_pointer self, const command& request, const request_c
 void change_groups(session_pointer self, const command& request, const request_context& to) {
   auto changes = remoting::read_group_changes(request.body);
   if (!changes) return refuse(self, to, changes.error());
-  change_all<group_updated>(self, to,
-                            std::make_shared<const std::vector<update_group>>(std::move(*changes)));
+  change_all<group_updated>(
+    self, to, std::make_shared<const std::vector<local_group_update>>(std::move(*changes)));
 }
 
 void remove_group(session_pointer self, const command& request, const request_context& to) {

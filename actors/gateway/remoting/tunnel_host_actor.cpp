@@ -10,10 +10,8 @@
 
 #include "actors/gateway/broker_terms.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
-#include "actors/gateway/remoting/go_away.hpp"
 #include "actors/gateway/remoting/proxy_session_actor.hpp"
 #include "actors/rules/client_cut_off.hpp"
-#include "actors/rules/proxy_drain_request.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/log.hpp"
@@ -70,10 +68,8 @@ void evict(tunnel_pointer self) {
 }
 
 /// It is the connection of its session.
-tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer,
-                                         const std::shared_ptr<proxy_drain>& drain) {
+tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_handle& peer) {
   make_safe(self);
-  const auto opened = self->clock().now();
   self->state.peer = peer;
   self->set_down_handler([=](const caf::down_msg& down) {
     const bool is_proxy_lost = down.reason == caf::exit_reason::remote_link_unreachable;
@@ -83,8 +79,6 @@ tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_
   return {
     [](const open_tunnel&) { return tunnel_opened{}; },
     [=](tunnel_input& input) {
-      if (auto responses = drain->redirect(input, opened, self->clock().now()); !responses.empty())
-        self->send(self->state.peer, tunnel_output{std::move(responses)});
       if (input.frames.empty()) return;
       auto origin = std::make_shared<const tunnel_origin>(
         tunnel_origin{self->ctrl(), self->state.place, input.is_repeated, std::move(input.client)});
@@ -95,7 +89,7 @@ tunnel_inbox::behavior_type tunnel_actor(tunnel_pointer self, const tunnel_peer_
     [=](client_output& output) {
       if (!output.frames.empty())
         self->send(self->state.peer,
-                   tunnel_output{std::move(output.frames), std::move(output.charge)});
+                   tunnel_output{{std::move(output.frames), std::move(output.charge)}});
     },
     [=](const client_session_made& made) {
       self->state.session = made.session;
@@ -115,7 +109,6 @@ struct host_state {
   forwarding_state::time_point handed_over = forwarding_state::time_point::min();
   std::map<caf::actor_id, tunnel_handle> tunnels;
   std::size_t tunnels_placed = 0;
-  std::map<std::string, std::weak_ptr<proxy_drain>> drains; ///< by node id; tunnels own them
   std::map<caf::actor_id, route_listener_handle> forwarders;
 
   /// All forwarders share one link to the master.
@@ -147,14 +140,6 @@ caf::execution_unit* next_tunnel_home(host_state& host) {
   return homes.empty() ? host.parts.home : homes[host.tunnels_placed++ % homes.size()];
 }
 
-std::shared_ptr<proxy_drain> drain_of(host_state& host, const std::string& node_id) {
-  if (auto known = host.drains[node_id].lock()) return known;
-  std::erase_if(host.drains, [](const auto& one) { return one.second.expired(); });
-  auto added = std::make_shared<proxy_drain>();
-  host.drains[node_id] = added;
-  return added;
-}
-
 caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& request) {
   auto& host = self->state;
   const auto& name = host.parts.name.value;
@@ -168,15 +153,13 @@ caf::result<tunnel_opened> accept_tunnel(host_pointer self, const open_tunnel& r
   auto place = place_in(request);
   if (auto terms = terms_of(name, host.parts.client_settings, place.transport); terms.refusal)
     return std::move(terms.refusal);
-  const auto made = spawn_in(next_tunnel_home(host), self->system(), tunnel_actor, peer,
-                             drain_of(host, to_string(peer.node())));
+  const auto made = spawn_in(next_tunnel_home(host), self->system(), tunnel_actor, peer);
   place.memory = std::make_shared<memory_account>(host.parts.memory, [address = made.address()] {
     if (const auto evicted = caf::actor_cast<tunnel_inbox>(address))
       caf::anon_send(evicted, tunnel_evicted{});
   });
-  self->send(made, client_session_made{
-                     host.parts.sessions(caf::actor_cast<client_connection>(made), place), place});
-  const auto tunnel = caf::actor_cast<tunnel_handle>(made);
+  self->send(made, client_session_made{host.parts.sessions(made, place), place});
+  const tunnel_handle tunnel = made;
   self->monitor(tunnel);
   host.tunnels.emplace(tunnel.id(), tunnel);
   return self->delegate(tunnel, request);
@@ -222,24 +205,20 @@ bool has_clients_with_old_routes(host_pointer self) {
              && shared->last_request.load() > host.handed_over - route_poll_time);
 }
 
-access_answer serve_about_clients(host_pointer self, const access_request& request) {
-  if (request.code == tunnel_probe_code)
-    return {0, has_clients_with_old_routes(self) ? tunnel_probe_forwarding : ""};
-  if (request.code == drain_proxy_code) {
-    const bool has_senders = drain_of(self->state, request.body)->renew(self->clock().now());
-    return {0, has_senders ? proxy_has_senders : ""};
-  }
-  auto& clients = *self->state.parts.clients;
-  if (request.code == announce_client_code) {
-    if (auto announced = announced_in(request))
-      clients.announce(announced->first, std::move(announced->second));
-    return {};
-  }
-  std::vector<client_software> found;
-  found.reserve(request.fields.size());
-  for (const auto& field : request.fields)
-    found.push_back(clients.software_of({field.first}));
-  return software_response(found);
+void take_announcement(host_pointer self, const announce_client& announced) {
+  constexpr std::size_t id_bytes_max = 255;
+  if (announced.client.value.empty() || announced.client.value.size() > id_bytes_max) return;
+  self->state.parts.clients->announce(
+    announced.client, stated_software(announced.software.language, announced.software.version));
+}
+
+client_software_list list_software(host_pointer self, const get_client_software& request) {
+  client_software_list found;
+  for (const auto& client : request.clients)
+    if (auto software = self->state.parts.clients->software_of(client);
+        software != client_software{})
+      found.known.emplace(client, std::move(software));
+  return found;
 }
 
 /// A switchover may fail, so this broker can be the master again.
@@ -324,11 +303,13 @@ host_inbox::behavior_type tunnel_host(host_pointer self, tunnel_host_parts parts
   make_safe(self);
   self->set_down_handler([=](const caf::down_msg& down) { take_down(self, down.source); });
   self->monitor(parts.broker);
-  self->send(caf::actor_cast<tunnel_broker_handle>(parts.broker), accept_tunnels{});
+  self->send(parts.broker, accept_tunnels{});
   self->state.parts = std::move(parts);
   return {
     [=](const open_tunnel& request) { return accept_tunnel(self, request); },
-    [=](const access_request& request) { return serve_about_clients(self, request); },
+    [=](get_forwarding_status) { return forwarding_status{has_clients_with_old_routes(self)}; },
+    [=](const announce_client& announced) { take_announcement(self, announced); },
+    [=](const get_client_software& request) { return list_software(self, request); },
     [=](const role_changed& notification) { take_role(self, notification); },
     [=](const get_cluster_info&) { return find_directory(self); },
     [=](const subscribe_routes&) { add_forwarder(self); },

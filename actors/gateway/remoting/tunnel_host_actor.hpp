@@ -8,12 +8,14 @@
 #include "actors/gateway/client_registry.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "actors/gateway/remoting/forwarding_state.hpp"
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
+#include "messages/handles/gateway_host.hpp"
 
 namespace cafmq::gateway {
 
 struct tunnel_host_parts {
-  broker_handle broker;
+  gateway_host_handle broker;
   broker_name name;
   std::string address;
   connector_handle connector;

@@ -221,7 +221,7 @@ private:
     const auto who = "broker " + broker.name.value + " at " + broker.address;
     if (!status)
       return add(state::unresponsive, weight::trouble,
-                 who + " does not respond: " + status.sentence(),
+                 who + " does not respond: " + status.message(),
                  "Check that its process is running and its machine is healthy. If it has an "
                  "advertisedHost, check that this machine reaches that address.");
     const auto start = broker.name.value + (has_copies_ ? " at " + broker.address : "") + ": ";

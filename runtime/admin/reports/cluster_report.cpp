@@ -106,7 +106,7 @@ bool reaches(const name_server_report& server, const broker_report& master) {
 
 name_server_view view_of(const name_server_report& server, const cluster_report& report) {
   using state = name_server_view::state;
-  if (!server.cluster) return {server.address, state::down, server.cluster.sentence()};
+  if (!server.cluster) return {server.address, state::down, server.cluster.message()};
   if (is_standby_listing(server.site)) return {server.address, state::standby};
   for (const auto& one : report.brokers)
     if (one.status && one.broker.id == 0 && is_master(one) && !reaches(server, one))
@@ -188,17 +188,6 @@ std::string aligned(const std::vector<std::vector<std::string>>& rows) {
   return text;
 }
 
-/// By their versions, because clients with a user cannot ask brokers for their capabilities.
-std::string history_of(const cluster_report& report, const broker_name& name) {
-  std::string earlier;
-  for (const auto& [broker, status] : report.brokers)
-    if (broker.name == name && status && !logs_metadata(*status))
-      earlier += (earlier.empty() ? "" : ", ") + std::to_string(status->replication.member);
-  return earlier.empty()
-           ? "metadata in the log"
-           : "metadata copied beside the log until replica " + earlier + " is upgraded";
-}
-
 const char* branch(bool is_last) { return is_last ? "└─ " : "├─ "; }
 
 void draw_controllers(const cluster_report& report, std::vector<std::vector<std::string>>& rows) {
@@ -214,10 +203,6 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
 }
 
 } // namespace
-
-bool logs_metadata(const broker_status& status) {
-  return !status.version.starts_with("0.") && !status.version.starts_with("1.0.");
-}
 
 result<cluster_report> look_at(admin& cluster) {
   cluster_report report;
@@ -357,8 +342,7 @@ std::string replication_drawing(const cluster_report& report, wall_time_ms now) 
       const auto id = std::to_string(member.id);
       if (member.is_master)
         rows.push_back({&member == &members.front() ? name.value : "", "master " + id,
-                        member.address, member.state,
-                        members.size() > 1 ? history_of(report, name) : ""});
+                        member.address, member.state, ""});
       else
         rows.push_back({"", branch(is_last) + ("slave " + id), member.address, member.state});
     }

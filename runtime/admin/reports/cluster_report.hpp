@@ -84,7 +84,4 @@ std::string name_server_drawing(const cluster_report& report);
 /// How a missing broker comes back, or is forgotten.
 std::string way_back_of(const missing_broker& broker, const cluster_report& report);
 
-/// Whether this replica keeps its metadata in the log. Releases 1.0 and 1.1 both report 1.0.0.
-bool logs_metadata(const broker_status& status);
-
 } // namespace cafmq

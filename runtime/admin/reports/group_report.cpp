@@ -100,11 +100,9 @@ std::string queue_table(const consumer_group& group, wall_time_ms now) {
   text_table table{
     {"topic", "broker", "queue", "owner", "committed", "max", "lag", "lag time", "state"}};
   std::int64_t excluded = 0;
-  auto surplus = -group.summary.lag; // releases up to 1.3 filter only the sum
   for (const auto& [queue, known] : group.queues) {
     excluded += known.excluded;
     const auto lag = known.lag() - known.excluded;
-    surplus += lag;
     const bool is_estimate = lag > 0 && group.details.accuracy == lag_accuracy::estimated;
     const bool is_stuck = known.unmoved_ms >= late_after_ms;
     table.add({queue.topic.value, queue.broker.value, std::to_string(queue.id.value),
@@ -119,9 +117,6 @@ std::string queue_table(const consumer_group& group, wall_time_ms now) {
   if (excluded > 0)
     text += "the lag leaves out " + counted(excluded, "message", "", "s")
             + " behind the offsets: finished, or not for this group\n";
-  if (surplus > 0)
-    text += "the queues' lag includes " + counted(surplus, "message", "", "s")
-            + " that the group's filter or lanes exclude\n";
   return text;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/admin/reports/json_views.hpp"
 
 #include "messages/duration_text.hpp"
+#include "messages/replication_status.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/lane_views.hpp"
 
@@ -93,7 +94,7 @@ std::string json_of(const broker_report& report, const std::vector<name_server_v
   for (const auto& one : servers)
     shown.push_back(json_line{}.text("address", one.address).text("problem", one.problem).str());
   if (!shown.empty()) line.raw("nameServers", json_array(shown));
-  if (!status) return line.text("problem", status.sentence()).str();
+  if (!status) return line.text("problem", status.message()).str();
   const auto& replication = status->replication;
   auto problems = status->store.problems;
   problems.insert(problems.end(), replication.problems.begin(), replication.problems.end());
@@ -103,7 +104,6 @@ std::string json_of(const broker_report& report, const std::vector<name_server_v
     .number("member", replication.member)
     .text("copiesFrom", replication.master)
     .number("behindBytes", replication.behind_bytes)
-    .flag("logsMetadata", logs_metadata(*status))
     .raw("slaves", json_of(replication.copies))
     .number("startedAt", status->started_at)
     .flag("acceptsMessages", status->store.accepts_messages)
@@ -136,7 +136,7 @@ std::string json_of(const controller_report& controller) {
   const auto& [address, status] = controller;
   json_line line;
   line.text("controller", address);
-  if (!status) return line.text("problem", status.sentence()).str();
+  if (!status) return line.text("problem", status.message()).str();
   return line.number("id", status->id)
     .flag("leads", status->leader == status->id)
     .number("term", status->term)

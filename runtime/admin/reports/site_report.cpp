@@ -87,7 +87,7 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
   std::vector<symptom> result;
   for (const auto& one : replicas) {
     const auto lag = lag_ms_of(one);
-    const auto problem = split_problems(one).replication;
+    const auto problem = one.problem;
     if (one.role.is_active
         || (is_running(one) && problem.empty() && lag <= learner_lag_max_ms && lag >= 0))
       continue;
@@ -109,7 +109,7 @@ std::vector<symptom> examine_learners(const std::vector<site_replica>& replicas)
 std::vector<symptom> examine_sites(const std::vector<site_replica>& replicas) {
   auto result = examine_learners(replicas);
   for (const auto& one : replicas)
-    if (const auto of_store = split_problems(one).store; !of_store.empty())
+    if (const auto of_store = one.store_problem; !of_store.empty())
       result.push_back({weight::trouble,
                         learner_text(one) + ": " + of_store,
                         {},
@@ -186,7 +186,7 @@ std::string json_of(const site_replica& replica) {
     .number("lagMs", lag_ms_of(replica))
     .number("lagBytes", replica.lag_bytes)
     .number("silentMs", replica.silent_ms);
-  return line.text("problem", replica.problem).str();
+  return line.text("problem", problems_of(replica)).str();
 }
 
 } // namespace cafmq

@@ -145,7 +145,7 @@ consumer_config reader_config(const settings& values, const bench_options& optio
 void await_reader(counting_reader& reader, producer& to, const bench_options& options,
                   stop_signal& stop) {
   const auto queues = to.message_queues(options.load.topic);
-  if (!queues) throw command_failed(exit_code::failed, queues.sentence());
+  if (!queues) throw command_failed(exit_code::failed, queues.message());
   if (!reader.await_queues(queues->size(), stop))
     throw command_failed(exit_code::failed, "the reader did not get the topic's queues");
 }

@@ -21,10 +21,10 @@ counting_reader::counting_reader(const client& shared, consumer_config config,
                                  const std::string& topic, std::int64_t fails_every)
     : fails_every_(fails_every), last_(ticks_now()), consumer_(shared, std::move(config)) {
   if (auto subscribed = consumer_.subscribe(topic); !subscribed)
-    throw command_failed(exit_code::wrong_use, subscribed.sentence());
+    throw command_failed(exit_code::wrong_use, subscribed.message());
   consumer_.on_message([this](std::span<const received_message> batch) { return take(batch); });
   if (auto started = consumer_.start(); !started)
-    throw command_failed(exit_code::failed, started.sentence());
+    throw command_failed(exit_code::failed, started.message());
 }
 
 consume_status counting_reader::take(std::span<const received_message> batch) {

@@ -47,7 +47,7 @@ std::string table_of(const cluster_report& report) {
                              grouped(status->transactions),
                              readable_bytes(status->store.log_max - status->store.log_min)});
     row.resize(columns - 1);
-    row.push_back(!status ? status.sentence() : serving_text({broker, status}, report));
+    row.push_back(!status ? status.message() : serving_text({broker, status}, report));
     table.add(std::move(row));
   }
   for (const auto& broker : report.missing) {

@@ -184,7 +184,7 @@ private:
     if (answer.ends_with('\n')) answer.pop_back();
     const auto sent = answers_->reply(message, std::move(answer));
     if (sent) return outcome;
-    say("the reply to message " + message.msg_id() + " was not sent: " + sent.sentence());
+    say("the reply to message " + message.msg_id() + " was not sent: " + sent.message());
     return consume_status::reconsume_later;
   }
 
@@ -250,7 +250,7 @@ void subscribe(Consumer& consumer, const consume_options& options) {
   const auto subscribed =
     options.filter ? consumer.subscribe(options.topic, *options.filter, expression_type::sql92)
                    : consumer.subscribe(options.topic, options.tags);
-  if (!subscribed) throw command_failed(exit_code::wrong_use, subscribed.sentence());
+  if (!subscribed) throw command_failed(exit_code::wrong_use, subscribed.message());
 }
 
 consume_outcome handle(const consume_options& options, printer& out,
@@ -287,7 +287,7 @@ void push(const client& shared, const consumer_config& config, const consume_opt
   consumer.on_message(
     [&](std::span<const received_message> batch) { return handle(options, out, batch); });
   if (auto started = consumer.start(); !started)
-    throw command_failed(exit_code::failed, started.sentence());
+    throw command_failed(exit_code::failed, started.message());
   problem_output problems;
   await_end_of(consumer, options, out, stop, problems);
   consumer.close();
@@ -301,12 +301,12 @@ void pop_until(simple_consumer& consumer, const consume_options& options, printe
     std::chrono::duration<double>{options.invisible_seconds});
   for (auto count = out.next_batch_size(); !is_over && count > 0; count = out.next_batch_size()) {
     const auto batch = consumer.receive(count, invisible, wait);
-    if (!is_over) problems.show(batch ? "" : batch.sentence());
+    if (!is_over) problems.show(batch ? "" : batch.message());
     if (!batch || batch->empty()) continue;
     const std::vector<received_message> messages{batch->begin(), batch->end()};
     const auto outcome = handle(options, out, messages);
     if (outcome.status == consume_status::success) {
-      if (const auto done = consumer.ack(*batch); !done) say(done.sentence());
+      if (const auto done = consumer.ack(*batch); !done) say(done.message());
     } else if (outcome.status == consume_status::not_begun) {
       for (const auto& one : *batch) // for others
         static_cast<void>(consumer.change_invisible_duration(one, {}));

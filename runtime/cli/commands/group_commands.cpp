@@ -6,6 +6,7 @@
 
 #include "messages/admin/lag_report.hpp"
 #include "messages/names.hpp"
+#include "messages/storing.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/cli/command.hpp"

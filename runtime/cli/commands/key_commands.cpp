@@ -23,7 +23,7 @@ struct key_options : client_options {
 void get_key(compacted_topic& topic, const key_options& options) {
   const auto read = topic.get(options.key);
   // A timeout must not look like an absent key.
-  if (!read) throw command_failed(exit_code::failed, read.sentence());
+  if (!read) throw command_failed(exit_code::failed, read.message());
   const auto& found = *read;
   if (!found)
     throw command_failed(exit_code::not_found,

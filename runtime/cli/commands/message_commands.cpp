@@ -167,7 +167,7 @@ exit_code find_by_key(admin& cluster, const message_options& options, wall_time_
   warn_of_unreadable(cluster);
   if (!listed)
     std::fprintf(stderr, "cafmq: scheduled messages are not searched: %s\n",
-                 listed.sentence().c_str());
+                 listed.message().c_str());
   auto waiting = listed ? std::move(*listed) : scheduled_list{};
   end_with(waiting.unreachable, scheduled_gap);
   std::erase_if(waiting.messages, [&](const scheduled_message& one) {
@@ -261,7 +261,7 @@ exit_code recall_by_key(const message_options& options) {
     if (const auto recalled = cluster.recall_scheduled(one)) {
       print_recalled(options, one.message.msg_id(), *recalled);
     } else {
-      std::fprintf(stderr, "cafmq: %s\n", printable_line(recalled.sentence()).c_str());
+      std::fprintf(stderr, "cafmq: %s\n", printable_line(recalled.message()).c_str());
       outcome = exit_code::failed;
     }
   }

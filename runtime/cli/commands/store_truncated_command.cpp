@@ -60,7 +60,7 @@ exit_code resend_truncated(const truncated_options& options, store_directory& st
                               {options.broker}, [&](const auto&) { progress.update(++count); });
   if (!done)
     throw command_failed(exit_code::failed, "stopped after " + grouped(count) + " messages: "
-                                              + done.sentence() + ". The command can be repeated");
+                                              + done.message() + ". The command can be repeated");
   for (const auto& [subject, one] : done->refused) {
     refused_count += one.count;
     std::fprintf(stderr, "cafmq: %s refused for %s: %s\n", grouped(one.count).c_str(),

@@ -10,6 +10,7 @@
 
 #include "config/config_reader.hpp"
 #include "config/tls_settings.hpp"
+#include "messages/gateway_requests.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
 #include "runtime/cli/deployment/rollout_rules.hpp"
 #include "runtime/cli/deployment/systemd_unit.hpp"
@@ -240,7 +241,7 @@ private:
     for (auto clear_since = clock::time_point::max();;
          std::this_thread::sleep_for(rollout_poll_interval)) {
       const auto site = look();
-      auto why = site ? obstacle(*site) : site.sentence();
+      auto why = site ? obstacle(*site) : site.message();
       const auto now = clock::now();
       clear_since = why.empty() ? std::min(clear_since, now) : clock::time_point::max();
       if (why.empty() ? now - clear_since >= steady : now > deadline) return why;
@@ -261,11 +262,11 @@ private:
         const auto moved =
           cluster().switch_over(own->broker.name, next->status->replication.member);
         return moved ? "its clients move to the new master at " + next->broker.address
-                     : moved.sentence();
+                     : moved.message();
       }
       await_new_routes(cluster(), own->broker);
       const auto later = look();
-      return later ? obstacle_to_stop(*later, host_, node.former) : later.sentence();
+      return later ? obstacle_to_stop(*later, host_, node.former) : later.message();
     });
   }
 

@@ -7,7 +7,9 @@
 #include <set>
 #include <thread>
 
+#include "messages/name_server_start.hpp"
 #include "messages/tunnel.hpp"
+#include "runtime/admin/node_requests.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/net/tls_dial.hpp"
@@ -219,8 +221,8 @@ void await_new_routes(admin& cluster, const broker_info& broker) {
        std::this_thread::sleep_for(restart_look_interval)) {
     const auto status = cluster.status(broker); // the name servers may not list it just now
     if (status && status.value().replication.duty == broker_duty::pausing) continue;
-    const auto said = cluster.access(broker, {tunnel_probe_code});
-    if (!said || said.value().remark != tunnel_probe_forwarding) return;
+    const auto said = ask_as_node<forwarding_status>(cluster, broker, get_forwarding_status{});
+    if (!said || !said.value().is_needed) return;
   }
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/testing/scenario/client_check.hpp"
 
+#include "messages/compaction.hpp"
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"

@@ -2,6 +2,7 @@
 
 #include <deque>
 
+#include "messages/send_result.hpp"
 #include "runtime/testing/scenario/step_course.hpp"
 #include "runtime/testing/scenario/step_targets.hpp"
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "messages/compaction.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 
 namespace cafmq::scenario {

@@ -11,6 +11,8 @@
 #include <variant>
 #include <vector>
 
+#include "messages/ids.hpp"
+
 namespace cafmq::scenario {
 
 /// Time since the beginning of a story.

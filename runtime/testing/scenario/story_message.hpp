@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "messages/groups.hpp"
 #include "messages/message.hpp"
+#include "messages/subscription.hpp"
 #include "messages/transactions.hpp"
 #include "runtime/testing/scenario/story.hpp"
 

@@ -197,7 +197,7 @@ send_result test_cluster::send(const message& m, std::string_view key) {
   auto outcome = try_send(m, key);
   if (!outcome)
     inside_->fail("message " + scenario::body_text(m.body) + " to " + m.topic.value
-                  + " is not acknowledged: " + outcome.sentence());
+                  + " is not acknowledged: " + outcome.message());
   return *std::move(outcome);
 }
 

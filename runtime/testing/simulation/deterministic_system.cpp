@@ -190,8 +190,8 @@ void deterministic_scheduler::kill_all() {
     release_actors_of(static_cast<process_number>(process));
   }
   for (std::size_t i = 0; i < actors_.size(); ++i)
-    if (auto strong = caf::actor_cast<caf::strong_actor_ptr>(actors_[i].address))
-      caf::anon_send_exit(caf::actor_cast<caf::actor>(strong), caf::exit_reason::kill);
+    if (const auto strong = untyped(actors_[i].address))
+      caf::anon_send_exit(strong, caf::exit_reason::kill);
 }
 
 deterministic_system::configuration::configuration() {

@@ -24,7 +24,7 @@
 
 #include "actors/support/ports.hpp"
 #include "messages/errors.hpp"
-#include "messages/message_list.hpp"
+#include "messages/message_carrier.hpp"
 
 namespace cafmq::simulation {
 
@@ -38,6 +38,12 @@ struct errand {
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(cafmq::simulation::errand)
 
 namespace cafmq::simulation {
+
+/// A test may send anything to any actor.
+template <class Handle>
+caf::actor untyped(const Handle& handle) {
+  return caf::actor_cast<caf::actor>(handle);
+}
 
 /// A process of a simulation, by number; what belongs to none is outside.
 using process_number = std::int32_t;
@@ -223,19 +229,19 @@ public:
   /// Sends a notice from nobody, or from `sender`, and lets everybody react.
   template <class Handle, class Message>
   void send(const Handle& to, Message what) {
-    send_from_nobody(caf::actor_cast<caf::actor>(to), caf::make_message(std::move(what)));
+    send_from_nobody(untyped(to), caf::make_message(std::move(what)));
   }
   template <class Handle, class Message>
   void send_from(const probe& sender, const Handle& to, Message what) {
     // Through the untyped address: a probe takes whatever comes back.
-    send_untyped(sender, caf::actor_cast<caf::actor>(to), caf::make_message(std::move(what)));
+    send_untyped(sender, untyped(to), caf::make_message(std::move(what)));
   }
 
   /// Sends a request; its answer may need time.
   template <class Reply, class Handle, class Message>
   pending<Reply> request_from(const probe& sender, const Handle& to, Message what) {
     pending<Reply> answer;
-    ask_untyped(sender, caf::actor_cast<caf::actor>(to), caf::make_message(std::move(what)),
+    ask_untyped(sender, untyped(to), caf::make_message(std::move(what)),
                 [state = answer.state_](const caf::message& reply) {
                   if (auto found = answer_in<Reply>(reply)) state->emplace(std::move(*found));
                 });
@@ -258,7 +264,7 @@ public:
   /// Sends a request, and calls `then` when there is an answer, whatever it is.
   template <class Handle, class Message>
   void request_then(const Handle& to, Message what, std::function<void()> then) {
-    ask_untyped(asker_, caf::actor_cast<caf::actor>(to), caf::make_message(std::move(what)),
+    ask_untyped(asker_, untyped(to), caf::make_message(std::move(what)),
                 [then = std::move(then)](const caf::message&) { then(); });
   }
 
@@ -266,7 +272,7 @@ public:
   template <class Reply, class Handle, class Message>
   void request_then(const Handle& to, Message what,
                     std::function<void(const caf::expected<Reply>&)> then) {
-    ask_untyped(asker_, caf::actor_cast<caf::actor>(to), caf::make_message(std::move(what)),
+    ask_untyped(asker_, untyped(to), caf::make_message(std::move(what)),
                 [then = std::move(then)](const caf::message& reply) {
                   if (const auto answer = answer_in<Reply>(reply)) then(*answer);
                 });

@@ -10,7 +10,7 @@ namespace cafmq::simulation {
 
 struct name_server_machine {
   name_server_config config;
-  name_server_handle handle{};
+  local_name_server_handle handle{};
   caf::actor grpc_listener{};
   std::shared_ptr<std::string> record = std::make_shared<std::string>(); ///< its file
 };

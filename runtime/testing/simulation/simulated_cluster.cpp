@@ -244,7 +244,7 @@ caf::error simulated_cluster::start(const std::string& name) {
                                network.spawn_connector(one.process),
                                site_with_record(server->record));
     });
-    network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(server->handle));
+    network.publish(one.address(), one.process, untyped(server->handle));
   } else if (auto* client = std::get_if<client_machine>(&one.role)) {
     auto config = client->config;
     config.namesrv_addr = name_servers();
@@ -279,7 +279,7 @@ void simulated_cluster::start_controller(machine& one) {
       system.system(), placement::shared_thread, config,
       {*role.disk, network.spawn_connector(one.process), system.random(), clock(one.name)});
   });
-  const auto handle = caf::actor_cast<caf::actor>(role.handle);
+  const auto handle = untyped(role.handle);
   const std::weak_ptr<machine> self = machines_.at(one.name); // gone with the cluster
   handle->attach_functor([this, self, life = one.lives] {
     system.later({}, [this, self, life] {
@@ -327,7 +327,7 @@ caf::error simulated_cluster::start_broker(machine& one) {
     return made.error();
   }
   role.parts = std::move(*made);
-  network.publish(one.address(), one.process, caf::actor_cast<caf::actor>(role.parts.broker()));
+  network.publish(one.address(), one.process, untyped(role.parts.broker()));
   return {};
 }
 
@@ -464,7 +464,7 @@ wall_clock simulated_cluster::clock(const std::string& name) {
   return [this, &one = at(name)] { return system.wall_now() + one.clock_offset.count(); };
 }
 
-broker_handle simulated_cluster::broker(const std::string& name) const {
+local_broker_handle simulated_cluster::broker(const std::string& name) const {
   return std::get<broker_machine>(at(name).role).parts.broker();
 }
 
@@ -480,7 +480,7 @@ controller_handle simulated_cluster::controller(const std::string& name) const {
   return std::get<controller_machine>(at(name).role).handle;
 }
 
-name_server_handle simulated_cluster::name_server(const std::string& name) const {
+local_name_server_handle simulated_cluster::name_server(const std::string& name) const {
   return std::get<name_server_machine>(at(name).role).handle;
 }
 

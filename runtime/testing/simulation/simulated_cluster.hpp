@@ -8,13 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/client/client_news.hpp"
 #include "actors/client/remoting/remoting_connector_actor.hpp"
 #include "config/broker_config.hpp"
 #include "config/client_config.hpp"
 #include "config/controller_config.hpp"
 #include "config/name_server_config.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/client.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 #include "runtime/testing/simulation/faulty_directory.hpp"
 #include "runtime/testing/simulation/memory_files.hpp"
@@ -93,11 +95,11 @@ public:
   wall_clock clock(const std::string& name);
 
   /// Null while it does not run.
-  broker_handle broker(const std::string& name) const;
+  local_broker_handle broker(const std::string& name) const;
   metadata_store_handle metadata_store(const std::string& broker) const;
   std::shared_ptr<const store_view> stored(const std::string& broker) const;
   controller_handle controller(const std::string& name) const;
-  name_server_handle name_server(const std::string& name) const;
+  local_name_server_handle name_server(const std::string& name) const;
   client_handle client(const std::string& name) const;
   /// The id of a client: its instance name if it has one, else `name`.
   client_id id_of(const std::string& name) const;

@@ -300,18 +300,15 @@ using connector_inbox = extended_handle<connector_handle, void(dialed)>;
 
 /// A dial that ends with a link, or with a sentence.
 template <class Link, class Dial>
-caf::result<Link> dial(connector_inbox::pointer self, const Dial& connect,
-                       capability_set capabilities) {
+caf::result<Link> dial(connector_inbox::pointer self, const Dial& connect) {
   auto promise = self->make_response_promise<Link>();
-  connect([promise, capabilities, me = caf::actor_cast<caf::actor>(self)](
-            const caf::expected<caf::strong_actor_ptr>& found) {
-    caf::anon_send(
-      me, dialed{[promise, found, capabilities]() mutable {
-        if (found)
-          promise.deliver(Link{caf::actor_cast<decltype(Link::handle)>(*found), capabilities});
-        else
-          promise.deliver(found.error());
-      }});
+  connect([promise, me = untyped(self)](const caf::expected<caf::strong_actor_ptr>& found) {
+    caf::anon_send(me, dialed{[promise, found]() mutable {
+                     if (found)
+                       promise.deliver(Link{caf::actor_cast<decltype(Link::handle)>(*found)});
+                     else
+                       promise.deliver(found.error());
+                   }});
   });
   return promise;
 }
@@ -319,8 +316,8 @@ caf::result<Link> dial(connector_inbox::pointer self, const Dial& connect,
 } // namespace
 
 connector_handle simulated_network::spawn_connector(process_number process) {
-  return caf::actor_cast<connector_handle>(inside_->system_.system().spawn(
-    [this, network = std::weak_ptr<inside>{inside_},
+  return inside_->system_.system().spawn(
+    [network = std::weak_ptr<inside>{inside_},
      process](connector_inbox::pointer self) -> connector_inbox::behavior_type {
       make_safe(self);
       const auto connect_to = [=](const std::string& address) {
@@ -328,23 +325,17 @@ connector_handle simulated_network::spawn_connector(process_number process) {
           if (const auto there = network.lock()) there->connect(process, address, answer);
         };
       };
-      const auto offered = [this, network](const std::string& address) {
-        return network.expired() || earlier_releases.contains(address) ? capability_set{}
-                                                                       : capability_set::all();
-      };
       return {
         [=](const connect_name_server& to) {
-          return dial<name_server_link>(self, connect_to(to.address), offered(to.address));
+          return dial<name_server_link>(self, connect_to(to.address));
         },
-        [=](const connect_broker& to) {
-          return dial<broker_link>(self, connect_to(to.address), offered(to.address));
-        },
+        [=](const connect_broker& to) { return dial<broker_link>(self, connect_to(to.address)); },
         [=](const connect_controller& to) {
-          return dial<controller_link>(self, connect_to(to.address), offered(to.address));
+          return dial<controller_link>(self, connect_to(to.address));
         },
         [](const dialed& end) { end.keep_promise(); },
       };
-    }));
+    });
 }
 
 void simulated_network::change(process_number from, process_number to,

@@ -9,7 +9,8 @@
 #include <set>
 #include <string>
 
-#include "messages/client.hpp"
+#include "messages/connector.hpp"
+#include "messages/errors.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 
 namespace cafmq::simulation {
@@ -44,9 +45,6 @@ public:
   std::function<void(process_number from, process_number to, const caf::message&)> watch;
   /// Letters for which this is true are lost, and nobody is told; null: none.
   std::function<bool(process_number from, process_number to, const caf::message&)> loses;
-
-  /// The servers at these addresses advertise no capabilities.
-  std::set<std::string> earlier_releases;
 
   /// What listens at an address; the last one counts.
   void publish(const std::string& address, process_number process, const caf::actor& who);

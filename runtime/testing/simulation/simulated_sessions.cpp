@@ -14,7 +14,7 @@ namespace cafmq::simulation {
 namespace {
 
 gateway::session_maker
-sessions_sharing(caf::actor_system& system, const broker_handle& broker,
+sessions_sharing(caf::actor_system& system, const gateway_host_handle& broker,
                  const broker_config& config, const wall_clock& clock,
                  const std::shared_ptr<gateway::forwarding_state>& forwarding,
                  const std::shared_ptr<gateway::client_registry>& clients) {
@@ -43,15 +43,15 @@ sessions_sharing(caf::actor_system& system, const broker_handle& broker,
 } // namespace
 
 gateway::session_maker
-broker_sessions(caf::actor_system& system, const broker_handle& broker, const broker_config& config,
-                const wall_clock& clock,
+broker_sessions(caf::actor_system& system, const gateway_host_handle& broker,
+                const broker_config& config, const wall_clock& clock,
                 const std::shared_ptr<gateway::forwarding_state>& forwarding) {
   return sessions_sharing(system, broker, config, clock, forwarding,
                           std::make_shared<gateway::client_registry>());
 }
 
 gateway::session_maker
-tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker,
+tunneling_broker_sessions(caf::actor_system& system, const gateway_host_handle& broker,
                           const broker_config& config, const wall_clock& clock,
                           const connector_handle& connector, const std::string& address) {
   const auto forwarding =
@@ -73,7 +73,7 @@ tunneling_broker_sessions(caf::actor_system& system, const broker_handle& broker
 }
 
 gateway::session_maker name_server_sessions(caf::actor_system& system,
-                                            const name_server_handle& name_server) {
+                                            const local_name_server_handle& name_server) {
   return [=, &system](const gateway::client_connection& client, const gateway::client_place&) {
     return gateway::spawn_name_server_session(system,
                                               {.client = client, .name_server = name_server});
@@ -81,14 +81,14 @@ gateway::session_maker name_server_sessions(caf::actor_system& system,
 }
 
 gateway::session_maker proxy_sessions(caf::actor_system& system,
-                                      const name_server_handle& name_server) {
+                                      const local_name_server_handle& name_server) {
   return [=, &system](const gateway::client_connection& client, const gateway::client_place& peer) {
     return gateway::spawn_proxy_session(system, {client, name_server, proxy_address, peer});
   };
 }
 
 gateway::session_maker grpc_sessions(caf::actor_system& system,
-                                     const name_server_handle& name_server,
+                                     const local_name_server_handle& name_server,
                                      const wall_clock& clock) {
   const auto clients = std::make_shared<gateway::grpc::client_directory>();
   return [=, &system](const gateway::client_connection& client, const gateway::client_place& peer) {

@@ -4,6 +4,7 @@
 
 #include "messages/admin/controller_status.hpp"
 #include "messages/admin/promotion.hpp"
+#include "messages/replica_state.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
 
 namespace controller_actor_test {
@@ -73,11 +74,11 @@ struct controller_stage {
     }
   }
   void report(member& from, const std::string& controller) {
-    auto answer = cluster.system.request_from<member_told>(
-      from.keeper, cluster.controller(controller), from.report);
+    auto answer = cluster.system.request_from<replica_directive>(
+      from.keeper, cluster.controller(controller), report_replica{from.report, {}, {}});
     cluster.system.advance(20ms);
     if (!answer.done()) return;
-    if (const auto told = answer.get()) from.told = *told;
+    if (const auto told = answer.get()) from.told = told->told;
   }
   reign now() {
     const auto status = cluster.system.ask<controller_status>(leading(), get_controller_status{});
@@ -110,9 +111,9 @@ TEST_CASE("controller: members get a master, and at once another one when its pr
   stage.kill(1);
   stage.cluster.system.advance(100ms);
   CHECK(stage.now().master == 2);
-  const auto news = stage.members.at(2).keeper.last<reign_changed>();
+  const auto news = stage.members.at(2).keeper.last<replica_directive>();
   REQUIRE(news);
-  CHECK(news->reign.epoch == first_epoch + 1);
+  CHECK(news->told.reign.epoch == first_epoch + 1);
 }
 
 TEST_CASE("controller: what was agreed on outlives the leading controller, and all of them") {

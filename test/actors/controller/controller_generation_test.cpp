@@ -22,7 +22,6 @@ TEST_CASE("controller_generation: it is read as it was written, and other bytes 
   CHECK_FALSE(read_generation(bytes + "x"));
   CHECK_FALSE(read_generation(write_generation({})));
   CHECK_FALSE(read_generation(write_letter(roll_call{1})));
-  CHECK_FALSE(read_generation(write_packet({3, {}})));
   auto countless = bytes;
   countless.replace(16, 8, 8, '\xFF'); // the number of members
   CHECK_FALSE(read_generation(countless));
@@ -47,26 +46,6 @@ TEST_CASE("controller_generation: the configured set keeps the journal of earlie
   CHECK(read_generation(write_generation(configured)) == configured);
   config.joins = true;
   CHECK(configured_generation(config).members.empty());
-}
-
-TEST_CASE("controller_generation: packets of generation 0 are plain Raft messages") {
-  for (const auto& letter : {write_letter(vote_request{101, 1, 2, 3}), write_letter(roll_call{101}),
-                             write_letter(roll_answer{1, 2, true})}) {
-    CHECK(write_packet({0, letter}) == letter);
-    CHECK_FALSE(read_letter(write_packet({1, letter})));
-    for (const std::uint64_t generation : {0U, 1U, 101U})
-      for (const auto& content : {letter, std::string{}}) {
-        const auto read = read_packet(write_packet({generation, content}));
-        CHECK(read.generation == generation);
-        CHECK(read.letter == content);
-      }
-  }
-}
-
-TEST_CASE("controller_generation: a truncated packet holds no Raft message") {
-  const auto bytes = write_packet({2, write_letter(roll_call{1})});
-  for (std::size_t size = 0; size < bytes.size(); ++size)
-    CHECK_FALSE(read_letter(read_packet(bytes.substr(0, size)).letter));
 }
 
 TEST_CASE("plan_generation: members keep their ids, and only new ones have a nonce") {

@@ -112,8 +112,8 @@ TEST_CASE("reign_course: a master that reports keeps its office, and hears of it
     stage.hear(stage.member(1));
     CHECK(stage.settle() == 0);
   }
-  CHECK(stage.course.answer(stage.member(1), stage.now).lease == 2s);
-  CHECK(stage.course.answer(stage.member(1), stage.now).reign.master == 1);
+  CHECK(stage.course.directive_for(stage.member(1), stage.now).told.lease == 2s);
+  CHECK(stage.course.directive_for(stage.member(1), stage.now).told.reign.master == 1);
 }
 
 TEST_CASE("reign_course: no lease is granted while a successor is being agreed on") {
@@ -123,7 +123,7 @@ TEST_CASE("reign_course: no lease is granted while a successor is being agreed o
   stage.hear(stage.member(2));
   REQUIRE(stage.course.due(stage.now).size() == 1);
   stage.hear(stage.member(1)); // too late
-  CHECK(stage.course.answer(stage.member(1), stage.now).lease == 0s);
+  CHECK(stage.course.directive_for(stage.member(1), stage.now).told.lease == 0s);
   CHECK(stage.course.due(stage.now).empty());
 }
 
@@ -133,10 +133,10 @@ TEST_CASE("reign_course: a master that has restarted gets a new reign, or somebo
   auto restarted = stage.member(1, 300, 1);
   restarted.life = "another life";
   stage.hear(restarted);
-  CHECK(stage.course.answer(restarted, stage.now).reign.epoch == 0);
+  CHECK(stage.course.directive_for(restarted, stage.now).told.reign.epoch == 0);
   CHECK(stage.settle() == 1);
   CHECK(stage.agreed.find(name)->reign.epoch == 2);
-  CHECK(stage.course.answer(restarted, stage.now).reign.epoch == 2);
+  CHECK(stage.course.directive_for(restarted, stage.now).told.reign.epoch == 2);
 }
 
 TEST_CASE("reign_course: after a power cut the first that is back waits for longer logs") {

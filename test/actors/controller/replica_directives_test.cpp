@@ -1,7 +1,5 @@
 #include <doctest/doctest.h>
 
-#include "actors/controller/raft/raft_codec.hpp"
-#include "messages/codec/metadata_json.hpp"
 #include "support/course_stage.hpp"
 
 namespace replica_directives_test {
@@ -32,8 +30,7 @@ TEST_CASE_FIXTURE(recorded_stage, "directives: a new leader knows the replicas a
   const auto directive = next.directive_for(member(1), now);
   CHECK(directive.quorum == 2);
   CHECK(directive.log_id == "log");
-  CHECK(directive.replicas
-        == std::vector<known_replica>{{1, "1:1", true, true}, {2, "2:1"}, {3, "3:1"}});
+  CHECK(directive.replicas == std::vector<known_replica>{{1, "1:1", true}, {2, "2:1"}, {3, "3:1"}});
 }
 
 TEST_CASE_FIXTURE(recorded_stage, "directives: only a stopped replica out of sync is forgotten") {
@@ -57,33 +54,6 @@ TEST_CASE_FIXTURE(recorded_stage, "D24 directives: a longer log with another id 
     course.hear(report, now);
   }
   CHECK(settle() == 2);
-}
-
-TEST_CASE_FIXTURE(recorded_stage, "directives: release 1.2 reads a quorum as a power failure") {
-  // Its format: the last entry of a name counts, and a copy id is compared as a whole.
-  const auto image = agreed.image();
-  field_reader in{image};
-  std::int64_t epoch = 0;
-  std::vector<std::string> copy_ids;
-  for (auto entries = in.number(); entries > 0; --entries) {
-    CHECK(in.text() == name.value);
-    epoch = in.signed_number();
-    in.signed_number();
-    in.text();
-    in.signed_number();
-    copy_ids.resize(in.number());
-    for (auto& id : copy_ids) {
-      in.signed_number();
-      id = in.text();
-    }
-    in.text();
-    in.flag();
-    CHECK(in.number() == 0);
-  }
-  REQUIRE(in.is_done());
-  CHECK(epoch == agreed.find(name)->reign.epoch);
-  CHECK(copy_ids.at(1) != "disk 2");
-  CHECK(is_same_store(copy_ids.at(1), "disk 2"));
 }
 
 } // namespace replica_directives_test

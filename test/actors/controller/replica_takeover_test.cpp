@@ -1,6 +1,5 @@
 #include <doctest/doctest.h>
 
-#include "actors/rules/replica_standing.hpp"
 #include "support/course_stage.hpp"
 
 namespace replica_takeover_test {
@@ -11,16 +10,16 @@ using namespace std::chrono_literals;
 
 namespace {
 
-report_member restarted(std::int64_t id, std::int64_t log_end,
+member_report restarted(std::int64_t id, std::int64_t log_end,
                         std::map<std::int64_t, std::string> peers = {}) {
   auto report = course_stage::member(id, log_end, log_end > 0 ? 1 : 0);
   report.life = "restarted";
-  add_standing(report, {false, false, std::move(peers)});
+  report.standing = {false, false, std::move(peers)};
   return report;
 }
 
 /// These replicas report for a while. Returns the last master that was elected; 0: none was.
-std::int64_t run(course_stage& stage, const std::vector<report_member>& reports,
+std::int64_t run(course_stage& stage, const std::vector<member_report>& reports,
                  std::chrono::milliseconds time = 60s) {
   std::int64_t master = 0;
   for (const auto end = stage.now + time; stage.now < end; stage.now += 500ms) {
@@ -38,31 +37,6 @@ bool asks_for(const course_stage& stage, const std::string& command) {
 
 } // namespace
 
-TEST_CASE("replica_standing: it survives a report, and earlier releases count as verified") {
-  report_member report;
-  report.cluster = {"DefaultCluster"};
-  CHECK(standing_of(report) == replica_standing{});
-  const replica_standing standing{false, true, {{0, "[::1]:10911"}, {2, "b:1"}}, true};
-  add_standing(report, standing);
-  CHECK(standing_of(report) == standing);
-}
-
-TEST_CASE("D24: of an earlier release, only the master is told the other replicas") {
-  course_stage stage;
-  stage.begin_reign_of_1();
-  const auto agreed = stage.agreed.find(name)->reign;
-  const auto slave = course_stage::member(2, 100, 1);
-  CHECK(stage.course.answer(slave, stage.now).reign == agreed);
-  const auto told =
-    as_directive(stage.course.answer(course_stage::member(1, 100, 1), stage.now), 1);
-  CHECK(told.replicas
-        == std::vector<known_replica>{{2, slave.address}, {3, course_stage::member(3).address}});
-  CHECK(told.told.reign == agreed);
-  const auto plain = as_directive(told.told, 1); // as from a controller of release 1.0
-  CHECK(plain.replicas.empty());
-  CHECK(plain.told.reign == agreed);
-}
-
 TEST_CASE("D24: a restored master that was alone in sync waits for the others") {
   course_stage stage;
   stage.begin_reign_of_1();
@@ -70,7 +44,7 @@ TEST_CASE("D24: a restored master that was alone in sync waits for the others") 
   stage.now += 3s; // all replicas have stopped
   auto restored = course_stage::member(1, 100, 1);
   restored.life = "restarted";
-  add_standing(restored, {false, false, {{2, "2:1"}}, true});
+  restored.standing = {false, false, {{2, "2:1"}}, true};
   CHECK(run(stage, {restored}) == 0);
   CHECK(asks_for(stage, "cafmq cluster promote broker-a 1 --force"));
   CHECK(run(stage, {restored, restarted(2, 900)}) == 2);
@@ -119,14 +93,14 @@ TEST_CASE("D24: new controllers wait for initialReplicas, although no store know
   }
   SUBCASE("a master that has kept running stays") {
     auto master = course_stage::member(2, 100, 1);
-    add_standing(master, {true, true, {}});
+    master.standing = {true, true, {}};
     CHECK(run(stage, {master}) == 2);
   }
 }
 
 TEST_CASE("D24: another replica's backup is elected once all replicas are known to run") {
   auto restored = course_stage::member(1, 100, 1);
-  add_standing(restored, {false, false, {{1, "lost-1:1"}, {3, "lost-3:1"}}, true});
+  restored.standing = {false, false, {{1, "lost-1:1"}, {3, "lost-3:1"}}, true};
   for (const int initial_replicas : {1, 3}) {
     course_stage stage{false, initial_replicas};
     CHECK(run(stage, {restored, restarted(3, 0)}) == 0);
@@ -140,10 +114,10 @@ TEST_CASE("D24: an empty master gives way to a full replica, unless it has taken
     course_stage stage;
     REQUIRE(run(stage, {restarted(2, 0)}) == 2);
     CHECK(run(stage, {restarted(2, 0), restarted(1, 900)}, 2s) == 0);
-    CHECK(stage.course.answer(restarted(2, 0), stage.now).lease == 0ms);
+    CHECK(stage.course.directive_for(restarted(2, 0), stage.now).told.lease == 0ms);
     CHECK(run(stage, {restarted(2, taken), restarted(1, 900)}) == (taken == 0 ? 1 : 0));
     const auto master = taken == 0 ? restarted(1, 900) : restarted(2, taken);
-    CHECK(stage.course.answer(master, stage.now).lease == 2s);
+    CHECK(stage.course.directive_for(master, stage.now).told.lease == 2s);
   }
 }
 
@@ -152,14 +126,14 @@ TEST_CASE("D24: a forced master begins after the lease, and only then may others
   stage.begin_reign_of_1();
   const std::vector all{stage.member(1, 900, 1), stage.member(2, 100, 1)};
   REQUIRE(run(stage, all, 2s) == 0);
-  CHECK_FALSE(as_directive(stage.course.answer(all[1], stage.now), 2).may_discard);
+  CHECK_FALSE(stage.course.directive_for(all[1], stage.now).may_discard);
   CHECK(stage.course.force(name, 3, stage.now));
   REQUIRE_FALSE(stage.course.force(name, 2, stage.now));
-  CHECK(stage.course.answer(all[0], stage.now).lease == 0ms);
+  CHECK(stage.course.directive_for(all[0], stage.now).told.lease == 0ms);
   CHECK(run(stage, all, 2s) == 0);
   CHECK(run(stage, all, 1s) == 2);
   CHECK(stage.agreed.find(name)->reign.in_sync == std::vector<std::int64_t>{2});
-  CHECK(as_directive(stage.course.answer(all[0], stage.now), 1).may_discard);
+  CHECK(stage.course.directive_for(all[0], stage.now).may_discard);
 }
 
 TEST_CASE("D24: every controller leader knows of a forced election, until the next master epoch") {

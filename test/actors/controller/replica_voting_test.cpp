@@ -116,7 +116,7 @@ TEST_CASE_FIXTURE(quorum_stage, "D31 voting: a master that most name servers mis
   SUBCASE("all reach all") {}
   SUBCASE("one is cut from the master") { reaching = {2, 3, 3}; }
   SUBCASE("two have exited") { reaching = {1, 1, 1}; }
-  SUBCASE("they run an earlier release") { reaching = {0, 0, 0}; }
+  SUBCASE("none has been probed yet") { reaching = {0, 0, 0}; }
   SUBCASE("two are cut from the master") {
     reaching = {1, 2, 1};
     successor = 2;

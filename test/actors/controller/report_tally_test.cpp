@@ -32,13 +32,4 @@ TEST_CASE("report_tally: a follower misses a stopped replica before the leader d
   CHECK(tally.count(agreed, true, 2s, start + 1s) == 1);
 }
 
-TEST_CASE("report_tally: a count is no Raft message, and no part of it is a count") {
-  const auto bytes = write_tally(7);
-  CHECK(read_tally(bytes) == 7);
-  CHECK_FALSE(read_letter(bytes));
-  CHECK_FALSE(read_tally(bytes + "x"));
-  for (std::size_t size = 0; size < bytes.size(); ++size)
-    CHECK_FALSE(read_tally(bytes.substr(0, size)));
-}
-
 } // namespace report_tally_test

@@ -12,7 +12,7 @@ namespace {
 
 void add(gathered_sends<std::int32_t>& to, std::int32_t queue, std::int32_t opaque,
          std::size_t bytes = 10, std::int32_t count = 1) {
-  send_batch batch;
+  local_send batch;
   batch.topic.value = "orders";
   batch.queue.value = queue;
   batch.count = count;
@@ -73,7 +73,7 @@ TEST_CASE("gathered_sends: delayed sends are batched by class, and located as th
   encode_draft(drafts, {.topic = "orders", .body = "body", .properties = properties});
   gathered_sends<std::int32_t> sends;
   for (const int delay : {3, 0, 3}) {
-    send_batch batch;
+    local_send batch;
     batch.topic.value = "orders";
     batch.delay = static_cast<delay_class>(delay);
     sends.add(std::move(batch), drafts, {}, delay);

@@ -25,7 +25,7 @@ struct broker_log {
 
 caf::behavior slow_broker(caf::event_based_actor* self, const std::shared_ptr<broker_log>& seen) {
   return {
-    [=](const send_batch& batch) {
+    [=](const local_send& batch) {
       seen->queues.push_back(batch.queue.value);
       return seen->promises.emplace_back(self->make_response_promise());
     },
@@ -68,7 +68,7 @@ struct window_stage {
   test::probe connection = system.spawn_probe();
   gateway::client_session session = gateway::spawn_broker_session(
     system.system(), {.client = connection.as<gateway::client_connection>(),
-                      .broker = caf::actor_cast<broker_handle>(broker),
+                      .broker = caf::actor_cast<gateway_host_handle>(broker),
                       .facts = {"DefaultCluster", "broker-a"},
                       .clock = system.clock(),
                       .keys = {1, 2, 3, 4},

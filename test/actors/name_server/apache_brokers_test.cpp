@@ -33,8 +33,8 @@ struct fixture {
     const auto done = system.ask_from<name_server_changed>(session, local(), request);
     return done ? errc::none : code_of(done.error());
   }
-  name_server_local_handle local() const {
-    return caf::actor_cast<name_server_local_handle>(name_server);
+  local_name_server_handle local() const {
+    return caf::actor_cast<local_name_server_handle>(name_server);
   }
   caf::expected<topic_route> route(const char* topic) {
     return system.ask<topic_route>(name_server, get_topic_route{{topic}});
@@ -84,7 +84,7 @@ TEST_CASE_FIXTURE(fixture, "name_server: neither kind of broker takes the other'
   };
   CHECK(code_of(ours().error()) == errc::broker_name_taken);
   CHECK(system
-          .ask<responsible_brokers>(caf::actor_cast<broker_lookup_handle>(name_server),
+          .ask<responsible_brokers>(caf::actor_cast<local_name_server_handle>(name_server),
                                     find_responsible_brokers{{"a"}})
           ->brokers.empty());
   CHECK(change(apache_broker_signal{{"c"}, "h:1", true}) == errc::none);

@@ -6,9 +6,12 @@ namespace cafmq::known_logs_test {
 
 using namespace std::chrono_literals;
 
-register_replica replica(std::int64_t id, const std::string& address, const std::string& log,
-                         bool has_messages) {
-  return {{{"cluster"}, {"a"}, id, address, {}, {}}, log, has_messages};
+register_broker replica(std::int64_t id, const std::string& address, const std::string& log,
+                        bool has_messages) {
+  register_broker result{{"cluster"}, {"a"}, id, address, {}, {}};
+  result.log_id = log;
+  result.has_messages = has_messages;
+  return result;
 }
 
 TEST_CASE("D29 known_logs: another replica's messages keep a master with another log out") {

@@ -120,7 +120,7 @@ TEST_CASE_FIXTURE(observer, "reach_table: one of two is isolated only if no repl
   CHECK_FALSE(is_ready());
 }
 
-TEST_CASE_FIXTURE(observer, "reach_table: a master of an earlier release counts while registered") {
+TEST_CASE_FIXTURE(observer, "reach_table: Apache's master counts while registered") {
   registered[1].takes_probes = false;
   silent = {"b"};
   run(10);

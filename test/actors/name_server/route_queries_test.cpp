@@ -28,7 +28,7 @@ struct fixture {
   }
 
   void query(const std::string& topic, bool awaits_master = true) {
-    system.request_then<ordered_route>(caf::actor_cast<name_server_local_handle>(name_server),
+    system.request_then<ordered_route>(caf::actor_cast<local_name_server_handle>(name_server),
                                        get_ordered_route{{topic}, {}, awaits_master},
                                        [=, this](const caf::expected<ordered_route>& found) {
                                          REQUIRE(found);

@@ -38,15 +38,14 @@ names topics_of(const route_table& routes, std::string_view pattern = {}) {
 TEST_CASE("route_table: replicas that swap roles need not list the topics that it has") {
   route_table routes;
   const auto replica = [](const char* store, std::int64_t id, std::int64_t version) {
-    register_replica result;
-    result.replica = master("a", version, {});
-    result.replica.address = result.replica.store_id = store;
-    result.replica.broker_id = id;
+    auto result = master("a", version, {});
+    result.address = result.store_id = store;
+    result.broker_id = id;
     result.has_only_changes = true;
-    result.since = result.replica.version;
+    result.since = result.version;
     return result;
   };
-  auto first = replica("first", 0, 5).replica;
+  auto first = replica("first", 0, 5);
   first.topics = {topic("orders")};
   routes.add(first, start);
   CHECK_FALSE(routes.can_add_changes(replica("second", 0, 5)));

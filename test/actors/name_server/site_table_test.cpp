@@ -65,27 +65,12 @@ TEST_CASE("site_table: a standby without learners finds the active site, also af
   CHECK(table.obstacle(start + 1min).empty());
 }
 
-TEST_CASE("site_table: a learner's problems stay apart, whatever they say") {
-  for (const std::string replication : {"", "its store: a; b"}) {
-    auto one = learner("west", 1);
-    one.problem = replication;
-    CHECK(split_problems(one).store.empty());
-    add_store_problem(one, "damage");
-    add_store_problem(one, "no tier");
-    site_table table{1h};
-    table.hear({one}, start);
-    const auto found = split_problems(table.listing({}, start).replicas.at(0));
-    CHECK(found.replication == replication);
-    CHECK(found.store == "damage; no tier");
-  }
-}
-
 TEST_CASE("site_table: an empty site turns clients away only if all its replicas wait") {
   site_table table{1h};
   auto empty = learner("east", 1);
   empty.role.is_active = true;
   empty.broker = {"broker-b"};
-  empty.lag_ms = awaited_site_lag;
+  empty.awaits_other_site = true;
   table.hear({empty}, start);
   CHECK(table.review(false, start) == standby_record{});
   CHECK(table.obstacle(start) == "site east is empty, and waits for the other site");
@@ -101,16 +86,16 @@ TEST_CASE("site_table: a standby remembers a broker name that it does not copy")
   east.hear({master("east", 1), {learner("west", 1)}}, start);
   east.hear({uncopied}, start);
   const auto names = east.uncopied_names(start);
-  REQUIRE(names == std::vector{name_placeholder(uncopied.broker)});
-  west.hear({learner("west", 1), names, "east:1"}, start);
-  CHECK(west.listing({}, start).others == names);
+  REQUIRE(names == std::vector{uncopied.broker});
+  west.hear({learner("west", 1), {}, "east:1", names}, start);
+  CHECK(west.listing({}, start).uncopied == names);
 
   SUBCASE("after the loss of the active site and a restart") {
     west.hear({learner("west", 1)}, start);
     west = site_table{1h, west.review(false, start), start + 2h};
     west.hear({learner("west", 1)}, start + 2h);
     west.expire(start + 2h);
-    CHECK(west.listing({}, start + 2h).others == names);
+    CHECK(west.listing({}, start + 2h).uncopied == names);
     CHECK(west.forget(uncopied.broker, 0, start + 2h));
   }
   SUBCASE("until the active site forgets it") {
@@ -118,12 +103,12 @@ TEST_CASE("site_table: a standby remembers a broker name that it does not copy")
   }
   SUBCASE("only a current listing brings a forgotten name back") {
     CHECK(west.forget(uncopied.broker, 0, start));
-    west.hear({learner("west", 1), names, "east:1"}, start + 5s);
+    west.hear({learner("west", 1), {}, "east:1", names}, start + 5s);
     CHECK(west.forget(uncopied.broker, 0, start + 5s));
-    west.hear({learner("west", 1), names, "east:1"}, start + 6s);
+    west.hear({learner("west", 1), {}, "east:1", names}, start + 6s);
   }
   SUBCASE("until it expires") { west.expire(start + 2h); }
-  CHECK(west.listing({}, start + 2h).others.empty());
+  CHECK(west.listing({}, start + 2h).uncopied.empty());
 }
 
 } // namespace site_table_test

@@ -2,6 +2,7 @@
 
 #include "actors/client/consumer/consumer_machine.hpp"
 #include "actors/rules/added_queues.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq::added_queues_test {
 

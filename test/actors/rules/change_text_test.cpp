@@ -4,6 +4,7 @@
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/topic_changes.hpp"
+#include "messages/groups.hpp"
 
 namespace change_text_test {
 

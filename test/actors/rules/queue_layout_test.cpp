@@ -2,6 +2,7 @@
 
 #include "actors/rules/queue_layout.hpp"
 #include "messages/names.hpp"
+#include "messages/topic_route.hpp"
 
 namespace cafmq::queue_layout_test {
 

@@ -10,7 +10,7 @@ struct stage {
   topic_config topic;
   std::map<group_name, group_settings> groups;
   layout_record layout;
-  pull_messages pull;
+  local_pull pull;
   bool is_following = false;
 
   stage() {
@@ -70,14 +70,14 @@ TEST_CASE_FIXTURE(stage, "read_policy: a family reads only while the owners are 
     pull.group = {"canary"};
     CHECK_FALSE(policy(pull).is_held);
     pull.filter.codes = {7};
-    CHECK(policy(pop_messages{pull.group, {}, pull.topic, 1, 1, {}, {}, pull.filter}).is_held);
+    CHECK(policy(local_pop{{pull.group, {}, pull.topic, 1, 1, {}, {}, pull.filter}}).is_held);
   }
   CHECK(policy(pull).is_held);
 }
 
 TEST_CASE_FIXTURE(stage, "read_policy: only what a consumer takes counts for its rate limit") {
   groups[pull.group].attributes[rate_limit_attribute] = "5";
-  pop_messages pop{pull.group, {}, pull.topic};
+  local_pop pop{{pull.group, {}, pull.topic}};
   CHECK(policy(pull).rate_limit == 5);
   CHECK(policy(pop).rate_limit == 5);
   pull.purpose = pull_purpose::pop;
@@ -87,7 +87,7 @@ TEST_CASE_FIXTURE(stage, "read_policy: only what a consumer takes counts for its
 }
 
 TEST_CASE("read_policy: a pull ends at a barrier, and a pop passes over the blocked groups") {
-  pull_messages pull;
+  local_pull pull;
   pulled_messages found;
   found.next = {30};
   pull.purpose = pull_purpose::ordered_pop;

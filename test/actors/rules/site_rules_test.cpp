@@ -81,19 +81,19 @@ TEST_CASE("site_rules: a master hands over when another broker name has moved") 
 TEST_CASE("site_rules: the site that was chosen last stands, whatever the generations are") {
   auto east = master("east", 1), slave = master("east", 2), west = master("west", 1, 3);
   slave.is_master = false;
-  east.role = with_choice(east.role, 200);
-  west.role = with_choice(west.role, 100);
+  east.role.chosen_at = 200;
+  west.role.chosen_at = 100;
   CHECK(is_overruled(west, {{west}, {east}}));
   CHECK(next_step(slave, {{east, slave}, {west}}, false).what == kind::stay);
   east.role = next_step(east, {{east, slave}, {west}}, false).role;
-  CHECK(east.role == with_choice({4, true}, 200));
+  CHECK(east.role == site_role{.generation = 4, .is_active = true, .chosen_at = 200});
   CHECK(next_step(slave, {{east, slave}, {west}}, false).role == east.role);
   CHECK(next_step(west, {{west}, {east}}, false).role == site_role{4, false});
 }
 
 TEST_CASE("site_rules: a learner keeps the time of the choice, so that a slow clock loses none") {
   auto east = master("east", 1), west = learner("west", 1);
-  east.role = with_choice(east.role, 200);
+  east.role.chosen_at = 200;
   const auto step = next_step(west, {{west}, {east}}, false);
   CHECK(step.what == kind::record);
   west.role = step.role;
@@ -103,8 +103,8 @@ TEST_CASE("site_rules: a learner keeps the time of the choice, so that a slow cl
 TEST_CASE("site_rules: no master follows another name to a site that is abandoned or lacks it") {
   auto self = master("east", 1), moved = master("west", 1, 1), follower = learner("west", 1);
   moved.broker = {"broker-b"};
-  moved.role = with_choice(moved.role, 100);
-  SUBCASE("abandoned") { self.role = with_choice(self.role, 200); }
+  moved.role.chosen_at = 100;
+  SUBCASE("abandoned") { self.role.chosen_at = 200; }
   SUBCASE("stopped") { follower.silent_ms = site_silence_ms; }
   CHECK(next_step(self, {{self}, {follower, moved}}, false).what == kind::stay);
 }
@@ -116,7 +116,7 @@ TEST_CASE("site_rules: an empty site waits only while the other has the only cop
   CHECK(is_wiped(self, {{self}, {copy}}));
   CHECK_FALSE(is_wiped(self, {{self}, {}}));
   CHECK_FALSE(is_wiped(self, {{self, master("east", 2)}, {copy}}));
-  self.role = with_choice(self.role, 200);
+  self.role.chosen_at = 200;
   CHECK_FALSE(is_wiped(self, {{self}, {copy}}));
 }
 

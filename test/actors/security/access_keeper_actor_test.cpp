@@ -41,10 +41,9 @@ TEST_CASE_FIXTURE(two_replicas, "access_keeper: a change waits for the leases of
   };
   CHECK(duration_of("anna") < gateway::rules_lease / 2);
   for (const int id : {1, 2}) {
-    REQUIRE(gateway::grants_lease(ask(id, gateway::ask_for_rules({}))));
+    REQUIRE(system.ask<access_rules>(replicas.at(id).keeper.handle, get_access_rules{}));
     CHECK(duration_of("user" + std::to_string(id)) >= gateway::rules_lease);
   }
-  CHECK_FALSE(gateway::grants_lease(ask(1, {gateway::share_rules_code}))); // of an earlier release
   CHECK(duration_of("berta") < gateway::rules_lease / 2);
 }
 
@@ -108,13 +107,11 @@ TEST_CASE_FIXTURE(two_replicas, "access_keeper: a change that cannot be saved ha
   CHECK(logins(2) == names{"admin:first"});
 }
 
-TEST_CASE_FIXTURE(two_replicas, "access_keeper: an old version is named, and blocks no change") {
-  replicas.at(2).is_outdated = true;
+TEST_CASE_FIXTURE(two_replicas, "access_keeper: a broker without users blocks no change") {
+  replicas.at(2).has_users = false;
   const auto answer = change(1, create, "anna", password);
   CHECK(answer.code == 0);
-  CHECK(answer.remark.find("broker-a at 2") != std::string::npos);
-  replicas.at(2).has_users = false;
-  CHECK(change(1, erase, "anna").remark.empty());
+  CHECK(answer.remark.empty());
 }
 
 TEST_CASE_FIXTURE(two_replicas, "access_keeper: a replaced first password changes no user") {
@@ -140,7 +137,7 @@ TEST_CASE_FIXTURE(two_replicas, "access_keeper: only super users manage super us
   REQUIRE(change(1, create, "ops", password).code == 0);
   const auto as_ops = [&](std::int32_t code, const char* user, const char* body) {
     access_request request{code, {{"username", user}}, body};
-    gateway::set_caller(request, {{"ops", "10.0.0.1", 7}, false});
+    request.caller = {"ops", "10.0.0.1", 7, false};
     return ask(1, request);
   };
   CHECK(as_ops(update, "ops", R"({"userType":"SUPER"})").code == 16);

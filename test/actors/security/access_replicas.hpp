@@ -22,7 +22,7 @@ public:
     std::optional<std::string> disk;
     bool is_disk_full = false;
     bool is_silent = false;
-    bool is_outdated = false; ///< of a version that does not replicate users
+    bool fails = false;
     bool has_users = true;
     gateway::access_keeper keeper;
     caf::actor front_door;
@@ -55,7 +55,8 @@ public:
                                                      placement::shared_thread});
     REQUIRE(keeper);
     one.keeper = *keeper;
-    REQUIRE(ask(id, {static_cast<std::int32_t>(gateway::internal_code::catch_up)}).code == 0);
+    REQUIRE(system.await<users_exchanged>(one.keeper.handle, gateway::catch_up_users{},
+                                          std::chrono::seconds{30}));
     one.front_door = system.spawn([this, &one, id, address](caf::event_based_actor* self) {
       self
         ->request(name_server, caf::infinite,
@@ -79,7 +80,7 @@ public:
   access_answer change(int id, std::int32_t code, const std::string& user,
                        const std::string& body = {}) {
     access_request request{code, {{"username", user}}, body};
-    gateway::set_caller(request, {{"admin", "10.0.0.1", 7}, true});
+    request.caller = {"admin", "10.0.0.1", 7, true};
     return ask(id, request);
   }
 
@@ -92,7 +93,7 @@ public:
   }
 
   deterministic_system system;
-  name_server_handle name_server;
+  local_name_server_handle name_server;
   bool is_name_server_down = false;
   std::vector<std::int64_t> in_sync;
   std::map<int, replica> replicas;
@@ -115,13 +116,18 @@ private:
 
   static caf::behavior front_door(caf::event_based_actor* self, replica& one) {
     const auto unanswered = std::make_shared<std::vector<caf::response_promise>>();
-    return {[=, &one](access_request& request) -> caf::result<access_answer> {
+    const auto pass_on = [=, &one](auto request) -> caf::result<caf::message> {
       if (!one.has_users) return make_error(errc::no_permission, "this broker has no users");
-      if (one.is_outdated) return access_answer{29, "the request names no user"};
-      if (!one.is_silent) return self->delegate(one.keeper.handle, std::move(request));
-      unanswered->push_back(self->make_response_promise());
-      return caf::delegated<access_answer>{};
-    }};
+      if (one.fails) return make_error(errc::system_error);
+      if (one.is_silent)
+        unanswered->push_back(self->make_response_promise());
+      else
+        self->delegate(one.keeper.handle, std::move(request));
+      return caf::delegated<caf::message>{};
+    };
+    return {[=](const access_request& request) { return pass_on(request); },
+            [=](const exchange_users& request) { return pass_on(request); },
+            [=](const check_signature& request) { return pass_on(request); }};
   }
 
   caf::behavior connector() {

@@ -5,8 +5,12 @@
 #include "config/plain_acl.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/admin/topic_changes.hpp"
+#include "messages/consuming.hpp"
 #include "messages/copying.hpp"
 #include "messages/errors.hpp"
+#include "messages/groups.hpp"
+#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace authorization_test {
 

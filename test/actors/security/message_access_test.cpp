@@ -3,6 +3,7 @@
 #include "actors/rules/name_rules.hpp"
 #include "actors/security/authorization.hpp"
 #include "actors/security/message_access.hpp"
+#include "config/broker_config.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/delay.hpp"

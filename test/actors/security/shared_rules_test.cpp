@@ -5,6 +5,7 @@
 #include "actors/security/internal_requests.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/errors.hpp"
+#include "messages/requests/request_rows.hpp"
 
 namespace shared_rules_test {
 
@@ -24,24 +25,14 @@ std::shared_ptr<const access_list> rules_with(const std::string& secret) {
 TEST_CASE("shared_rules: a proxy gets the rules once, and again after each change") {
   shared_rules at_broker;
   const auto first = rules_with("3 a b");
-  const auto known = rules_in(share_rules(ask_for_rules({}), first, at_broker), {});
-  REQUIRE(known);
-  CHECK(*known->rules == *first);
-  const auto unchanged = share_rules(ask_for_rules(*known), first, at_broker);
-  CHECK(unchanged.body.empty());
-  CHECK(rules_in(unchanged, *known)->rules == known->rules);
+  const auto known = rules_in(share_rules({}, first, at_broker), {});
+  REQUIRE(known.rules);
+  CHECK(*known.rules == *first);
+  const auto unchanged = share_rules({known.digest}, first, at_broker);
+  CHECK_FALSE(unchanged.rules);
+  CHECK(rules_in(unchanged, known).rules == known.rules);
   const auto second = rules_with("another");
-  CHECK(*rules_in(share_rules(ask_for_rules(*known), second, at_broker), *known)->rules == *second);
-}
-
-TEST_CASE("shared_rules: a refused or truncated response gives no rules") {
-  shared_rules at_broker;
-  CHECK(code_of(rules_in({29, "unknown request"}, {}).error()) == errc::not_supported);
-  for (auto answer = share_rules(ask_for_rules({}), rules_with("x"), at_broker);
-       !answer.body.empty();) {
-    answer.body.pop_back();
-    CHECK_FALSE(rules_in(answer, {}));
-  }
+  CHECK(*rules_in(share_rules({known.digest}, second, at_broker), known).rules == *second);
 }
 
 TEST_CASE("shared_rules: once a change is confirmed, no proxy has a lease on older rules") {
@@ -71,20 +62,13 @@ TEST_CASE("shared_rules: once a change is confirmed, no proxy has a lease on old
     const auto asked = std::exchange(now, now + milliseconds{random() % 40});
     granted.grant(rules, now);
     const auto known = proxy.last();
-    REQUIRE(proxy.take("a", share_rules(ask_for_rules(known), rules, at_broker), known, asked));
+    REQUIRE(proxy.take("a", share_rules({known.digest}, rules, at_broker), known, asked).rules);
   }
   CHECK(leased_reads > 4'000);
 }
 
-TEST_CASE("shared_rules: a broker of an earlier release grants no lease") {
-  shared_rules at_broker;
-  leased_rules proxy;
-  REQUIRE(proxy.take("a", share_rules({share_rules_code}, rules_with("x"), at_broker), {}, {}));
-  CHECK(proxy.find("a", {}) == nullptr);
-}
-
 TEST_CASE("shared_rules: clients cannot ask for them") {
-  CHECK_FALSE(is_for_clients(ask_for_rules({})));
+  CHECK(find_request_row(make_message(get_access_rules{}).content()) == nullptr);
 }
 
 } // namespace shared_rules_test

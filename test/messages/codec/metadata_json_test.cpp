@@ -140,6 +140,20 @@ TEST_CASE("metadata_json: what is popped reads back the same, and another shape 
     CHECK_FALSE(read_offsets_json(wrong));
 }
 
+TEST_CASE("metadata_json: format 6 has the time of a site's choice as the end of no handover") {
+  const auto role_in = [](const std::string& epoch) {
+    const auto read = read_identity_json(R"({"storeId":"s","site":{"name":"east","handoverEpoch":)"
+                                         + epoch + R"(,"handoverEnd":77}})");
+    REQUIRE(read);
+    CHECK(*read_identity_json(write_identity_json(*read)) == *read);
+    return read->role;
+  };
+  CHECK(role_in("0").chosen_at == 77);
+  CHECK(role_in("0").handover.log_end.value == 0);
+  CHECK(role_in("3").chosen_at == 0);
+  CHECK(role_in("3").handover.log_end.value == 77);
+}
+
 TEST_CASE("metadata_json: absent and null members take their defaults") {
   auto topics = read_topics_json(R"({"topicConfigTable":{"t":{"perm":null,"attributes":null}}})");
   REQUIRE(topics);

@@ -16,7 +16,7 @@ metadata_change each_kind() {
           save_offsets{{"a"}, {{queue, {INT64_MAX}, {99, 0}}}},
           forget_offsets{{"orders"}, {"a"}},
           pop_changes{{"a"}, {{{queue, 1, 2, {9}, {{{4}, 2, 77, UINT32_MAX}}}, {{3}}}}, {queue}},
-          save_owners{{"a"}, {{queue, {"client"}, true}}},
+          save_owners{{"a"}, {{queue, {"client"}, true}}, {{queue, true}}},
           shared_settings{{{"broker.drainTo", "b"}}},
           log_expiry{{4'096}, 5},
           cut_changes{{{3, 77}}, {{{"a"}, queue, {"client"}, true, 3, {512}}}}};
@@ -39,7 +39,7 @@ TEST_CASE("metadata_records: each kind of entry is read as it was written") {
   CHECK(std::get<forget_offsets>((*read)[4]).topic.value == "orders");
   CHECK(std::get<forget_offsets>((*read)[4]).group.value == "a");
   CHECK(is_same(5, std::get<pop_changes>(written[5])));
-  CHECK(std::get<save_owners>((*read)[6]).owners == std::get<save_owners>(written[6]).owners);
+  CHECK(is_same(6, std::get<save_owners>(written[6])));
   CHECK(is_same(7, std::get<shared_settings>(written[7])));
   CHECK(is_same(8, std::get<log_expiry>(written[8])));
   CHECK(is_same(9, std::get<cut_changes>(written[9])));
@@ -54,6 +54,15 @@ TEST_CASE("metadata_records: the stored format stays, and later releases may add
   const std::string with_retentions = R"([["expiry",4096,5,[["audit",0],["orders",7000]]]])";
   CHECK(encode_metadata_change(*decode_metadata_change(with_retentions)) == with_retentions);
   CHECK(encode_metadata_part({{3}, {8}, false, 12, "text"}) == "1 3 8 0 12\ntext");
+}
+
+TEST_CASE("metadata_records: format 6 has a group's resets among its owners") {
+  const auto read = decode_metadata_change(R"([["owners","g",[["t",0,"",false],["t",0,"c",true],)"
+                                           R"(["t",1,"",false],["t",1,"",false]]]])");
+  REQUIRE(read);
+  const local_queue first{{"t"}, {0}}, second{{"t"}, {1}};
+  CHECK(std::get<save_owners>(read->at(0))
+        == save_owners{{"g"}, {{first, {"c"}, true}}, {{first, false}, {second, true}}});
 }
 
 TEST_CASE("metadata_records: malformed changes and parts are refused") {

@@ -20,4 +20,15 @@ TEST_CASE("pop_json: all is read back, and each value of another type is refused
     }
 }
 
+TEST_CASE("pop_json: format 6 lists the holders of open messages separately") {
+  const auto read = popped_of(
+    "billing", nlohmann::json::parse(
+                 R"([{"topic":"t","queue":0,"since":1,)"
+                 R"("savedAt":2,"next":9,"open":[[4,1,5,0],[6,1,5,0]],"holders":[[6,77]]}])"));
+  REQUIRE(read.at(0).open.size() == 2);
+  CHECK(read[0].open[0].holder == 0);
+  CHECK(read[0].open[1].holder == 77);
+  CHECK(popped_of("billing", popped_json(read)) == read);
+}
+
 } // namespace cafmq::pop_json_test

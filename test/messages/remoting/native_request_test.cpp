@@ -3,8 +3,11 @@
 #include "messages/admin.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/topic_changes.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
 #include "messages/producing.hpp"
 #include "messages/remoting/native_request.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace native_request_test {
 

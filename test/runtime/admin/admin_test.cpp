@@ -28,7 +28,7 @@ struct fixture {
       message m{{topic}, "body " + std::to_string(i), {}, 0};
       m.set(property::keys, "all " + key + std::to_string(i));
       auto stored = sender.send(m, message_queue{{topic}, {"broker-a"}, {0}});
-      REQUIRE_MESSAGE(stored, stored.sentence());
+      REQUIRE_MESSAGE(stored, stored.message());
       last = *stored;
       offsets.push_back(stored->queue_offset());
     }
@@ -52,7 +52,7 @@ struct fixture {
 
 TEST_CASE_FIXTURE(fixture, "admin: topics are created, changed, listed and deleted") {
   auto created = cluster.create_topic(orders(2));
-  REQUIRE_MESSAGE(created, created.sentence());
+  REQUIRE_MESSAGE(created, created.message());
   CHECK(created->routed);
   CHECK(created->brokers.at({"broker-a"}).read_queues == 2);
   CHECK(cluster.route({"orders"})->queues.front().write_queues == 2);
@@ -62,7 +62,7 @@ TEST_CASE_FIXTURE(fixture, "admin: topics are created, changed, listed and delet
   CHECK(cluster.topics(true)->size() > 1);
 
   auto changed = cluster.update_topic({"orders"}, {.write_queues = 1, .perm = permission::read});
-  REQUIRE_MESSAGE(changed, changed.sentence());
+  REQUIRE_MESSAGE(changed, changed.message());
   const auto& now = changed->brokers.at({"broker-a"});
   CHECK(now.read_queues == 2); // it was not to be changed
   CHECK(now.write_queues == 1);
@@ -70,7 +70,7 @@ TEST_CASE_FIXTURE(fixture, "admin: topics are created, changed, listed and delet
   CHECK(cluster.route({"orders"})->queues.front().perm == permission::read);
 
   auto deleted = cluster.delete_topic({"orders"});
-  REQUIRE_MESSAGE(deleted, deleted.sentence());
+  REQUIRE_MESSAGE(deleted, deleted.message());
   CHECK(deleted->brokers.size() == 1);
   CHECK(cluster.topics()->empty());
   CHECK(cluster.route({"orders"}).code() == errc::topic_not_exist);
@@ -80,8 +80,7 @@ TEST_CASE_FIXTURE(fixture, "admin: what a broker refuses comes with its name and
   REQUIRE(cluster.create_topic(orders()));
   auto twice = cluster.create_topic(orders());
   CHECK(twice.code() == errc::topic_exist_already);
-  CHECK(twice.sentence().find("broker broker-a at " + server.broker_address())
-        != std::string::npos);
+  CHECK(twice.message().find("broker broker-a at " + server.broker_address()) != std::string::npos);
   topic_config nameless = orders();
   nameless.topic = {"no name"};
   CHECK(cluster.create_topic(nameless).code() == errc::invalid_parameter);
@@ -90,7 +89,7 @@ TEST_CASE_FIXTURE(fixture, "admin: what a broker refuses comes with its name and
   CHECK(cluster.topic_queues({"nowhere"}).code() == errc::topic_not_exist);
   auto elsewhere = cluster.delete_topic({"orders"}, {.broker = "broker-z"});
   CHECK(elsewhere.code() == errc::broker_not_exist);
-  CHECK(elsewhere.sentence().find("broker-z") != std::string::npos);
+  CHECK(elsewhere.message().find("broker-z") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(fixture, "admin: a master that lacks a topic is passed over") {
@@ -101,11 +100,11 @@ TEST_CASE_FIXTURE(fixture, "admin: a master that lacks a topic is passed over") 
   node other{second};
   REQUIRE(cluster.create_topic(orders(), {.broker = "broker-b"}));
   auto changed = cluster.update_topic({"orders"}, {.read_queues = 8});
-  REQUIRE_MESSAGE(changed, changed.sentence());
+  REQUIRE_MESSAGE(changed, changed.message());
   CHECK(changed->brokers.size() == 1);
   CHECK(changed->brokers.at({"broker-b"}).read_queues == 8);
   auto deleted = cluster.delete_topic({"orders"});
-  REQUIRE_MESSAGE(deleted, deleted.sentence());
+  REQUIRE_MESSAGE(deleted, deleted.message());
   CHECK(deleted->brokers.count({"broker-b"}) == 1);
 }
 
@@ -119,7 +118,7 @@ TEST_CASE_FIXTURE(fixture, "admin: a name server that knows no broker yet is pas
   for (int i = 0; i < 12; ++i) { // each client chooses its name server at random
     admin tool{client{both}};
     const auto brokers = tool.brokers();
-    REQUIRE_MESSAGE(brokers, brokers.sentence());
+    REQUIRE_MESSAGE(brokers, brokers.message());
     CHECK(brokers->size() == 1);
     CHECK(*tool.topics() == std::vector<topic_name>{{"orders"}});
     CHECK(tool.route({"orders"}));
@@ -130,7 +129,7 @@ TEST_CASE_FIXTURE(fixture, "admin: a name server that knows no broker yet is pas
 TEST_CASE_FIXTURE(fixture, "admin: a topic can be ensured again and again") {
   const auto outcome = [&](const topic_alteration& wanted) {
     const auto ensured = cluster.ensure_topic({"orders"}, wanted);
-    REQUIRE_MESSAGE(ensured, ensured.sentence());
+    REQUIRE_MESSAGE(ensured, ensured.message());
     CHECK(ensured->is_complete()
           == (ensured->brokers.begin()->second.outcome != topic_outcome::differs));
     return ensured->brokers.at({"broker-a"}).outcome;
@@ -148,7 +147,7 @@ TEST_CASE_FIXTURE(fixture, "admin: queues that go are read until their messages 
   REQUIRE(sender.send(message{{"orders"}, "last"}, message_queue{{"orders"}, {"broker-a"}, {1}}));
   const topic_alteration one{.read_queues = 1, .write_queues = 1};
   auto changed = cluster.update_topic({"orders"}, one);
-  REQUIRE_MESSAGE(changed, changed.sentence());
+  REQUIRE_MESSAGE(changed, changed.message());
   CHECK_FALSE(changed->is_complete); // senders may still be on their way
   CHECK(changed->brokers.at({"broker-a"}).write_queues == 1);
   CHECK(changed->brokers.at({"broker-a"}).read_queues == 2);
@@ -168,7 +167,7 @@ TEST_CASE_FIXTURE(fixture, "admin: queues that go are read until their messages 
   all_heard.get_future().get();
   reader.close(); // commits
   changed = cluster.update_topic({"orders"}, one);
-  REQUIRE_MESSAGE(changed, changed.sentence());
+  REQUIRE_MESSAGE(changed, changed.message());
   CHECK(changed->is_complete);
   CHECK(cluster.route({"orders"})->queues.front().read_queues == 1);
 }
@@ -179,7 +178,7 @@ TEST_CASE_FIXTURE(fixture, "admin: unread messages can be given up with their qu
   CHECK(cluster.update_topic({"orders"}, {.read_queues = 1}).code() == errc::invalid_parameter);
   const auto changed = cluster.update_topic({"orders"}, {.read_queues = 1, .write_queues = 1}, {},
                                             unread_policy::give_up);
-  REQUIRE_MESSAGE(changed, changed.sentence());
+  REQUIRE_MESSAGE(changed, changed.message());
   CHECK(changed->is_complete);
   CHECK(changed->brokers.at({"broker-a"}).read_queues == 1);
 }
@@ -189,7 +188,7 @@ TEST_CASE_FIXTURE(fixture, "admin: messages are found by time alone, the oldest 
   send(3, "key-", "orders");
   REQUIRE(sender.send(message{{"orders"}, "last"}, message_queue{{"orders"}, {"broker-a"}, {1}}));
   const auto all = cluster.messages_between({"orders"}, 0);
-  REQUIRE_MESSAGE(all, all.sentence());
+  REQUIRE_MESSAGE(all, all.message());
   REQUIRE(all->size() == 4);
   CHECK(all->front().body() == "body 0");
   CHECK(cluster.messages_between({"orders"}, 0, INT64_MAX, 2)->size() == 2);
@@ -241,11 +240,11 @@ TEST_CASE_FIXTURE(fixture, "admin: a message is found without its topic, among m
   }
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const auto found = cluster.view_message(ids[i]);
-    REQUIRE_MESSAGE(found, found.sentence());
+    REQUIRE_MESSAGE(found, found.message());
     CHECK(found->topic() == "topic-" + std::to_string(i));
   }
   const auto everywhere = cluster.view_message("all"); // too many for one answer
-  REQUIRE_MESSAGE(everywhere, everywhere.sentence());
+  REQUIRE_MESSAGE(everywhere, everywhere.message());
   CHECK(everywhere->topic() == "topic-0");
 }
 
@@ -253,11 +252,11 @@ TEST_CASE_FIXTURE(fixture, "admin: to look at messages is no consuming, and make
   REQUIRE(cluster.create_topic(orders()));
   send(1, "key-", "orders");
   const auto found = cluster.messages_at({{"orders"}, {"broker-a"}, {0}}, 0);
-  REQUIRE_MESSAGE(found, found.sentence());
+  REQUIRE_MESSAGE(found, found.message());
   CHECK(found->size() == 1);
   CHECK(cluster.settings(group_name{"nobody"}).code() == errc::group_not_exist);
   const auto groups = cluster.groups();
-  REQUIRE_MESSAGE(groups, groups.sentence());
+  REQUIRE_MESSAGE(groups, groups.message());
   CHECK(groups->unreachable.empty());
   for (const auto& summary : groups->groups)
     CHECK_FALSE(summary.consumers);
@@ -276,7 +275,7 @@ TEST_CASE_FIXTURE(fixture, "admin: a consumer group is described, also from with
   });
   REQUIRE(reader.start());
   const auto group = described.get_future().get();
-  REQUIRE_MESSAGE(group, group.sentence());
+  REQUIRE_MESSAGE(group, group.message());
   CHECK(group->summary.members == 1);
   CHECK(group->members.begin()->first.value == reader.id());
   CHECK(group->queues.at({{"orders"}, {"broker-a"}, {0}}).max == queue_offset{3});
@@ -289,12 +288,12 @@ TEST_CASE_FIXTURE(fixture, "admin: a consumer group is described, also from with
   CHECK(cluster.delete_group({"billing"}).code() == errc::no_permission);
   reader.close();
   const auto deleted = cluster.delete_group({"billing"});
-  REQUIRE_MESSAGE(deleted, deleted.sentence());
+  REQUIRE_MESSAGE(deleted, deleted.message());
   CHECK(deleted->brokers == std::vector<broker_name>{{"broker-a"}});
   CHECK(cluster.delete_group({"billing"}).code() == errc::group_not_exist);
   auto missing = cluster.describe_group({"nobody"});
   CHECK(missing.code() == errc::group_not_exist);
-  CHECK(missing.sentence().find("nobody") != std::string::npos);
+  CHECK(missing.message().find("nobody") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(fixture, "admin: brokers tell how they are, and one that is gone does not") {
@@ -303,14 +302,14 @@ TEST_CASE_FIXTURE(fixture, "admin: brokers tell how they are, and one that is go
   REQUIRE(found->size() == 1);
   CHECK(found->front().address == server.broker_address());
   auto status = cluster.status(found->front());
-  REQUIRE_MESSAGE(status, status.sentence());
+  REQUIRE_MESSAGE(status, status.message());
   CHECK(status->store.accepts_messages);
   CHECK(status->broker == found->front().name);
   auto gone = found->front();
   gone.address = "127.0.0.1:1";
   const auto silent = cluster.status(gone);
   CHECK_FALSE(silent);
-  CHECK(silent.sentence().find("127.0.0.1:1") != std::string::npos);
+  CHECK(silent.message().find("127.0.0.1:1") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(fixture, "admin: a queue selector, which holds up the sockets, is told so") {

@@ -369,19 +369,6 @@ TEST_CASE_FIXTURE(application, "actor_client: wrong settings are refused") {
   CHECK_THROWS_AS(actor_client(unprepared, settings), std::invalid_argument);
 }
 
-TEST_CASE_FIXTURE(application, "spawn_client: it refuses what its connector would ignore") {
-  auto expected = errc::no_permission;
-  SUBCASE("TLS") { settings.client.use_tls = true; }
-  SUBCASE("a user") { settings.client.access_key = "shop"; }
-  SUBCASE("nothing") { expected = errc::none; }
-  settings.client.mq_client_api_timeout = 1s;
-  const auto connector = spawn_connector(system, 3s);
-  const auto routes = spawn_client(system, settings.client, connector, system_random());
-  CHECK(error_of<cluster_info>(routes, get_cluster_info{}) == expected);
-  self->send_exit(routes, caf::exit_reason::user_shutdown);
-  self->send_exit(connector, caf::exit_reason::user_shutdown);
-}
-
 TEST_CASE_FIXTURE(application, "pull_consumer: wakeup ends one poll") {
   start(1);
   pull_consumer consumer{client{settings.client}};

@@ -111,12 +111,12 @@ TEST_CASE("client: wrong settings are refused with a sentence") {
   producer sender{shared, {.compress_type = "zip9"}};
   const auto sent = sender.send({{"orders"}, "x"});
   CHECK(sent.code() == errc::invalid_parameter);
-  CHECK(sent.sentence()
+  CHECK(sent.message()
         == "producer: compress_type is \"zip9\", but must be one of ZLIB, LZ4, ZSTD");
   push_consumer consumer{shared, {.pull_batch_size = 0}};
   REQUIRE(consumer.subscribe("orders"));
   consumer.on_message([](auto) { return consume_status::success; });
-  CHECK(consumer.start().sentence()
+  CHECK(consumer.start().message()
         == "consumer: pull_batch_size is 0, but must be within 1..16384");
 }
 

@@ -23,7 +23,7 @@ struct consumer_fixture {
       message m{{"orders"}, std::to_string(sent++), {}, 0};
       if (!tag.empty()) m.set(property::tags, tag);
       auto stored = sender.send(m);
-      REQUIRE_MESSAGE(stored, stored.sentence());
+      REQUIRE_MESSAGE(stored, stored.message());
     }
   }
 

@@ -54,7 +54,7 @@ message order(std::string body = "a body") { return {{"orders"}, std::move(body)
 TEST_CASE_FIXTURE(fixture, "producer: a program sends and is told where its message is") {
   producer sender{client{config}};
   auto sent = sender.send(order());
-  REQUIRE_MESSAGE(sent, sent.sentence());
+  REQUIRE_MESSAGE(sent, sent.message());
   CHECK(sent->status() == send_status::send_ok);
   CHECK(sent->queue().topic.value == "orders");
   CHECK(sent->queue_offset() == 0);
@@ -97,7 +97,7 @@ TEST_CASE_FIXTURE(fixture, "producer: the ways to choose a queue") {
   auto throws = [](const std::vector<message_queue>&) -> message_queue {
     throw std::runtime_error("undecided");
   };
-  CHECK(sender.send(order(), throws).sentence().find("undecided") != std::string::npos);
+  CHECK(sender.send(order(), throws).message().find("undecided") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(fixture, "producer: callbacks, futures and batches bring the same results") {
@@ -204,7 +204,7 @@ TEST_CASE_FIXTURE(fixture, "producer: what a callback may do, and what a selecto
   CHECK(sender.send(order("still alive")));
   std::string refusal;
   auto asks = [&](const std::vector<message_queue>& queues) {
-    refusal = sender.send(order("in a selector")).sentence();
+    refusal = sender.send(order("in a selector")).message();
     return queues.front();
   };
   CHECK(sender.send(order(), asks));
@@ -223,7 +223,7 @@ TEST_CASE_FIXTURE(fixture, "producer: without room an async send is refused when
       if (outcome.code() == errc::outcome_unknown)
         ++timed_out;
       else
-        refusal = outcome.sentence();
+        refusal = outcome.message();
     });
   CHECK(refusal.find("are in flight") != std::string::npos);
   sender.flush();
@@ -261,7 +261,7 @@ TEST_CASE("producer: nobody at the name server's address is told within the time
   producer sender{client{{.namesrv_addr = {"127.0.0.1:1"}}}, {.send_msg_timeout = 1500ms}};
   auto sent = sender.send(order());
   CHECK(sent.code() == errc::no_name_server);
-  CHECK(sent.sentence().find("127.0.0.1:1") != std::string::npos);
+  CHECK(sent.message().find("127.0.0.1:1") != std::string::npos);
 }
 
 namespace {
@@ -290,7 +290,7 @@ struct with_transactions {
       std::this_thread::yield();
     std::set<std::string> bodies;
     const auto found = cluster.messages_between({"orders"}, 0);
-    REQUIRE_MESSAGE(found, found.sentence());
+    REQUIRE_MESSAGE(found, found.message());
     for (const auto& one : *found)
       bodies.emplace(one.body());
     return bodies;
@@ -316,7 +316,7 @@ TEST_CASE_FIXTURE(with_transactions, "X1: a transaction ends as the program says
       id = message;
       return state;
     });
-    REQUIRE_MESSAGE(ended, ended.sentence());
+    REQUIRE_MESSAGE(ended, ended.message());
     CHECK(ended->msg_id == id);
     CHECK(ended->state == state);
   };
@@ -409,7 +409,7 @@ TEST_CASE_FIXTURE(with_service, "producer: a consumer's answer comes back to who
   for (int i = 0; i < 10; ++i) {
     auto& asks = i % 2 == 0 ? shop : other;
     const auto answer = asks.request(order(std::to_string(i)), 10s);
-    REQUIRE_MESSAGE(answer, answer.sentence());
+    REQUIRE_MESSAGE(answer, answer.message());
     CHECK(answer->body() == "bill of " + std::to_string(i));
   }
 }

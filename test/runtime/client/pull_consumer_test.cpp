@@ -21,7 +21,7 @@ std::vector<std::string> poll_until(pull_consumer& consumer, std::size_t count) 
   auto deadline = std::chrono::steady_clock::now() + 20s;
   while (bodies.size() < count && std::chrono::steady_clock::now() < deadline) {
     auto messages = consumer.poll(1s);
-    REQUIRE_MESSAGE(messages, messages.sentence());
+    REQUIRE_MESSAGE(messages, messages.message());
     for (const auto& message : *messages)
       bodies.emplace_back(message.body());
   }
@@ -95,7 +95,7 @@ TEST_CASE("pull_consumer: assigned queues are sought and their offsets asked for
   pull_consumer consumer{f.members, group("audit")};
   CHECK(consumer.message_queues("nowhere").code() == errc::topic_not_exist);
   auto queues = consumer.message_queues("orders");
-  REQUIRE_MESSAGE(queues, queues.sentence());
+  REQUIRE_MESSAGE(queues, queues.message());
   REQUIRE(queues->size() == 4);
   const auto& queue = queues->front();
   REQUIRE(consumer.assign({queue}));

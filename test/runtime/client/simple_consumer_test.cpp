@@ -26,7 +26,7 @@ std::vector<popped_message> receive(simple_consumer& consumer, std::int32_t coun
                                     std::chrono::milliseconds invisible = 60s,
                                     std::chrono::milliseconds wait = 0ms) {
   auto messages = consumer.receive(count, invisible, wait);
-  REQUIRE_MESSAGE(messages, messages.sentence());
+  REQUIRE_MESSAGE(messages, messages.message());
   return *messages;
 }
 
@@ -73,14 +73,14 @@ TEST_CASE("M13 simple_consumer: what is not acknowledged comes again, and is cou
   CHECK(again[0].reconsume_times() == 1);
   const auto late = consumer.ack(first[0]);
   CHECK(late.code() == errc::message_not_found);
-  CHECK(late.sentence().find("receipt handle expired") != std::string::npos);
+  CHECK(late.message().find("receipt handle expired") != std::string::npos);
   CHECK(consumer.change_invisible_duration(again[0], 0ms));
   const auto last = receive(consumer, 32, 60s, 10s);
   REQUIRE(last.size() == 1);
   CHECK(consumer.give_up(last[0]));
   CHECK(receive(consumer, 32, 60s, 500ms).empty());
   const auto dead = admin{f.members}.topic_queues({"%DLQ%billing"});
-  REQUIRE_MESSAGE(dead, dead.sentence());
+  REQUIRE_MESSAGE(dead, dead.message());
   CHECK(dead->front().bounds.max == queue_offset{1});
 }
 
@@ -94,7 +94,7 @@ TEST_CASE("simple_consumer: wrong use gets a sentence") {
   REQUIRE(consumer.subscribe("orders"));
   f.send(1);
   CHECK(consumer.receive(0, 60s, 0ms).code() == errc::invalid_parameter);
-  CHECK(consumer.receive(1, 13h, 0ms).sentence().find("12 hours") != std::string::npos);
+  CHECK(consumer.receive(1, 13h, 0ms).message().find("12 hours") != std::string::npos);
   CHECK(receive(consumer, 1, 60s, 10s).size() == 1);
   CHECK_FALSE(consumer.subscribe("bills"));
   consumer.close();
@@ -109,7 +109,7 @@ TEST_CASE("simple_consumer: a topic that nobody serves has a sentence") {
   simple_consumer consumer{f.members, billing};
   REQUIRE(consumer.subscribe("ordrs"));
   const auto nothing = consumer.receive(32, 60s, 300ms);
-  CHECK(nothing.sentence().find("topic ordrs") != std::string::npos);
+  CHECK(nothing.message().find("topic ordrs") != std::string::npos);
 }
 
 TEST_CASE("simple_consumer: the retry topic neither causes an error nor hides one") {
@@ -125,7 +125,7 @@ TEST_CASE("simple_consumer: the retry topic neither causes an error nor hides on
       REQUIRE(test::await_problem(mistyped).starts_with("topic ordrs"));
       const auto nothing = mistyped.receive(32, 60s, 300ms);
       CHECK(nothing.code() == errc::broker_not_exist);
-      CHECK(nothing.sentence().starts_with("topic ordrs"));
+      CHECK(nothing.message().starts_with("topic ordrs"));
     };
     f.send(1);
     simple_consumer consumer{link, billing};
@@ -152,7 +152,7 @@ TEST_CASE("message types: a topic takes only those that it is for") {
   REQUIRE(cluster.ensure_topic({"later"}, {.type = message_type::delay}));
   const auto refused = f.sender.send(message{{"later"}, "now"});
   CHECK(refused.code() == errc::message_illegal);
-  CHECK(refused.sentence().find("takes messages of type DELAY, not NORMAL") != std::string::npos);
+  CHECK(refused.message().find("takes messages of type DELAY, not NORMAL") != std::string::npos);
   message delayed{{"later"}, "in a second"};
   delayed.set(property::delay, "1");
   CHECK(f.sender.send(delayed));
@@ -168,7 +168,7 @@ TEST_CASE("priorities: the highest is popped first") {
     message job{{"jobs"}, priority};
     job.set(property::priority, priority);
     const auto sent = f.sender.send(job);
-    REQUIRE_MESSAGE(sent, sent.sentence());
+    REQUIRE_MESSAGE(sent, sent.message());
     CHECK(sent->queue().id.value == std::min(std::stoi(priority), 2)); // where it lies
   }
   simple_consumer consumer{f.members, billing};

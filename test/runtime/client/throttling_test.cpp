@@ -49,11 +49,11 @@ TEST_CASE("throttling: a remoting user over its quota gets SYSTEM_BUSY and the r
   producer shop{s.shared, {.block_when_full = false}};
   const message order{{"orders"}, "a body"};
   auto sent = shop.send(order);
-  REQUIRE_MESSAGE(sent, sent.sentence());
+  REQUIRE_MESSAGE(sent, sent.message());
   for (int i = 0; i < 100 && sent; ++i)
     sent = shop.send(order);
   CHECK(sent.code() == errc::system_busy);
-  CHECK(sent.sentence().find("userMessageQuota") != std::string::npos);
+  CHECK(sent.message().find("userMessageQuota") != std::string::npos);
 }
 
 TEST_CASE("throttling: delayed sends over the remoting protocol wait for the quota") {

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/replication_status.hpp"
 #include "runtime/console/readiness.hpp"
 
 namespace readiness_test {

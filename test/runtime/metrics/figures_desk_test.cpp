@@ -24,7 +24,7 @@ TEST_CASE("figures_desk: a broker that hangs with its disk does not hang those w
   counters->topics.of({"orders"})->count_in(message_type::normal, {{7}, 700}, {});
   {
     figures_desk desk{*system,
-                      {caf::actor_cast<broker_handle>(mute), counters,
+                      {caf::actor_cast<gateway_host_handle>(mute), counters,
                        caf::actor_cast<name_server_handle>(mute),
                        caf::actor_cast<controller_handle>(mute)}};
     const auto begin = std::chrono::steady_clock::now();
@@ -57,7 +57,7 @@ struct former_master {
             }};
   });
   std::shared_ptr<broker_counters> counters = std::make_shared<broker_counters>();
-  figures_desk desk{*system, {caf::actor_cast<broker_handle>(broker), counters, {}, {}}};
+  figures_desk desk{*system, {caf::actor_cast<gateway_host_handle>(broker), counters, {}, {}}};
 
   ~former_master() { caf::anon_send_exit(broker, caf::exit_reason::kill); }
   node_figures look() { return desk.look(std::chrono::seconds{30}); }

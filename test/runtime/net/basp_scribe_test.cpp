@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "messages/name_server.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/dial.hpp"
@@ -81,7 +82,7 @@ struct two_nodes {
 
   owned_actor_system client;
   owned_actor_system server;
-  connector_handle connector = spawn_connector(*client, 1'500ms);
+  connector_handle connector = *spawn_native_connector(*client, {.connect_timeout = 1'500ms});
   name_server_handle name_server = test::spawn_fake_name_server(*server, {});
   std::uint16_t port = *publish(*server, name_server, "127.0.0.1", 0);
 };

@@ -158,7 +158,8 @@ TEST_CASE(
     std::exchange(trust, {}).set_value(place.is_trusted); // the test may end from here on
     return result;
   });
-  const auto number = publish(*system, session, "127.0.0.1", 0, {port.take});
+  const auto number =
+    publish(*system, caf::actor_cast<broker_handle>(session), "127.0.0.1", 0, {port.take});
   REQUIRE(number);
   const auto is_trusted = [&](client_config client) {
     auto answer = trust.get_future();

@@ -57,7 +57,7 @@ std::string local(const caf::expected<std::uint16_t>& port) {
 struct fixture {
   owned_actor_system near = make_actor_system({.scheduler_threads = 1});
   owned_actor_system far = make_actor_system({.scheduler_threads = 1});
-  connector_handle connector = spawn_connector(*near, 300ms);
+  connector_handle connector = *spawn_native_connector(*near, {.connect_timeout = 300ms});
   broker_handle broker =
     test::spawn_fake_broker(*far, std::make_shared<test::fake_broker_script>());
   name_server_handle name_server = test::spawn_fake_name_server(*far, {});
@@ -101,9 +101,9 @@ TEST_CASE_FIXTURE(fixture, "connector: who answers must be what was asked for") 
   auto address = local(publish(*far, name_server, "127.0.0.1", 0));
   CHECK(refusal(connect_to_broker(address))
         == "the server at " + address + " is not a CafMQ broker");
-  auto unused = caf::actor_cast<caf::actor>(broker); // published without an interface
-  CHECK(refusal(connect_to_broker(local(publish(*far, unused, "127.0.0.1", 0)))).find("is not a")
-        != std::string::npos);
+  const auto other =
+    open_port(*far, caf::actor_cast<caf::strong_actor_ptr>(broker), "other", "127.0.0.1", 0, {});
+  CHECK(refusal(connect_to_broker(local(other))).find("is not a") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(fixture, "connector: a closed port is told at once, a mute one at the limit") {
@@ -140,7 +140,7 @@ TEST_CASE("parse_address: an IPv6 host stands in brackets") {
 TEST_CASE_FIXTURE(fixture, "publish: a port that is taken is told by name") {
   auto first = publish(*far, broker, "127.0.0.1", 0);
   REQUIRE(first);
-  auto second = publish(*near, connector, "127.0.0.1", *first);
+  auto second = publish(*near, broker, "127.0.0.1", *first);
   REQUIRE_FALSE(second);
   CHECK(code_of(second.error()) == errc::io_error);
   CHECK(sentence(second.error()).find(std::to_string(*first)) != std::string::npos);

@@ -100,7 +100,8 @@ struct published_broker : refusal_count {
 void visit_port(std::uint16_t port) {
   auto client = make_actor_system({.scheduler_threads = 1});
   const visit here;
-  const auto connector = spawn_connector(*client, std::chrono::seconds{3});
+  const auto connector =
+    *spawn_native_connector(*client, {.connect_timeout = std::chrono::seconds{3}});
   bool is_linked = false;
   caf::scoped_actor {
     *client

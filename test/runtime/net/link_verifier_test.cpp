@@ -169,13 +169,13 @@ TEST_CASE_FIXTURE(secured_name_server,
   const auto hurried = link_verifier::start(*terms, {0ms, 8});
   REQUIRE((crowded && hurried));
   const auto oldest = connection_pair(), garbled = connection_pair(), late = connection_pair();
-  (*crowded)->verify(oldest.second, never);
-  (*crowded)->verify(garbled.second, never);
+  (*crowded)->verify(oldest.second, protocol_version, never);
+  (*crowded)->verify(garbled.second, protocol_version, never);
   CHECK(read_to_end(oldest.first).empty());
   const std::string node_protocol(32, '\0');
   REQUIRE(::send(garbled.first, node_protocol.data(), node_protocol.size(), 0) == 32);
   CHECK(read_to_end(garbled.first).empty());
-  (*hurried)->verify(late.second, never);
+  (*hurried)->verify(late.second, protocol_version, never);
   CHECK(read_to_end(late.first).empty());
 }
 

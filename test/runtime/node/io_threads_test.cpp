@@ -43,7 +43,7 @@ texts send_and_consume(const std::string& name_server, const std::string& name,
   for (std::size_t sent = 0; sent < bodies.size(); ++sent) {
     const message next{{name}, bodies[sent], {}, 0};
     const auto stored = sent == 0 ? sender.send(next) : sender.send(next, queue);
-    if (!stored) return {stored.sentence()};
+    if (!stored) return {stored.message()};
     queue = stored->queue();
     if (sent == 0 && !reader.subscribe(name)) return {"cannot subscribe"};
     // Every tenth time it catches up, so that pulls both find messages and wait for them.

@@ -86,7 +86,7 @@ struct repair_stage {
     CHECK(store->view()->max({{"orders"}, {0}}).value == 100);
     CHECK(store->damage().all().empty());
     for (int i : lost) {
-      pull_messages pull;
+      local_pull pull;
       pull.topic = {"orders"};
       pull.from = {i};
       const auto pulled = store->view()->read(pull);

@@ -52,7 +52,7 @@ struct peer {
 
   owned_actor_system system;
   visit here;
-  connector_handle connector = spawn_connector(*system, 60s);
+  connector_handle connector = *spawn_native_connector(*system, {.connect_timeout = 60s});
   caf::scoped_actor self{*system};
   caf::actor sender; ///< of the last message
 };

@@ -14,6 +14,7 @@
 #include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/local_reads.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::delaying {
@@ -74,7 +75,7 @@ void look_later(pointer self, std::size_t level, std::chrono::milliseconds after
 void pull(pointer self, std::size_t level) {
   auto& one = self->state.levels[level];
   one.is_pulling = true;
-  pull_messages request;
+  local_pull request;
   request.group.value = schedule_group;
   request.client.value = "level-" + std::to_string(level + 1);
   request.topic.value = schedule_topic;

@@ -3,11 +3,11 @@
 #include <caf/actor.hpp>
 #include <functional>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/delay.hpp"
-#include "messages/handles/broker.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;
@@ -16,7 +16,7 @@ class actor_system;
 namespace cafmq {
 
 struct delay_parts {
-  delay_host_handle broker;
+  local_broker_handle broker;
   metadata_store_handle metadata_store; ///< keeps how far the levels are
   wall_clock clock;
   delay_levels levels;

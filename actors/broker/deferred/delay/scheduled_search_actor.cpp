@@ -9,6 +9,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
+#include "messages/local_reads.hpp"
 
 namespace cafmq::delaying {
 
@@ -61,7 +62,7 @@ scheduled_page page_of(const scheduled_source& source, const list_scheduled& wan
 
 void scan_page(caf::event_based_actor* self, const scheduled_source& source,
                const list_scheduled& wanted, scheduled_cursor from, caf::response_promise promise) {
-  pull_messages pull;
+  local_pull pull;
   pull.group.value = schedule_group;
   pull.client.value = "search";
   pull.topic = searched_topic(wanted);
@@ -97,7 +98,7 @@ void search_page(caf::event_based_actor* self, const scheduled_source& source,
   const bool is_start = wanted.from.level <= 1 && wanted.from.offset.value == 0;
   if (wanted.key.empty() || request.indexed_max == 0 || !is_start)
     return scan_page(self, source, wanted, first, promise);
-  make_request(self, caf::actor_cast<broker_handle>(source.broker), caf::infinite,
+  make_request(self, source.broker, caf::infinite,
                query_messages{searched_topic(wanted), wanted.key, request.indexed_max})
     .then(
       [=](const found_messages& found) mutable {

@@ -4,10 +4,10 @@
 #include <functional>
 #include <optional>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/timer_messages.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/codec/record.hpp"
-#include "messages/handles/broker.hpp"
 
 namespace caf {
 class event_based_actor;
@@ -17,7 +17,7 @@ namespace cafmq::delaying {
 
 /// What the actor that delivers them knows of the messages that wait.
 struct scheduled_source {
-  delay_host_handle broker;
+  local_broker_handle broker;
   topic_deletions deletions;
   /// The first undelivered message at or after the request's cursor; nullopt: there is none.
   std::optional<scheduled_cursor> first;

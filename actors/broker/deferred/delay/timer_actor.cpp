@@ -14,6 +14,7 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/delay.hpp"
+#include "messages/local_reads.hpp"
 #include "messages/message_carrier.hpp"
 
 namespace cafmq::delaying {
@@ -86,7 +87,7 @@ void look_later(timer_pointer self, std::chrono::milliseconds after) {
 void read(timer_pointer self, std::string_view topic, queue_offset from, std::int32_t count,
           std::chrono::milliseconds suspend,
           const std::function<void(const pulled_messages*)>& then) {
-  pull_messages request;
+  local_pull request;
   request.group.value = schedule_group;
   request.client.value = count == 1 && suspend.count() > 0 ? "timer-watch" : "timer";
   request.topic.value = topic;

@@ -6,9 +6,9 @@
 #include <span>
 #include <string_view>
 
+#include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
-#include "messages/handles/broker.hpp"
 
 namespace caf {
 class actor_system;
@@ -17,7 +17,7 @@ class actor_system;
 namespace cafmq {
 
 struct timer_parts {
-  delay_host_handle broker;
+  local_broker_handle broker;
   wall_clock clock;
   std::function<topic_deletions()> deletions;
   /// As `store_view::codes`, for the waiting messages.

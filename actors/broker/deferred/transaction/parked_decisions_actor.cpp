@@ -9,7 +9,7 @@
 
 namespace cafmq::transactions {
 
-caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request) {
+caf::result<transactions_ended> record_decision(pointer self, const local_decisions& request) {
   if (request.decisions.size() != 1 || request.decisions[0].state == transaction_state::unknown)
     return make_error(errc::invalid_parameter, "a parked transaction needs one decision");
   const auto decision = request.decisions[0];
@@ -31,7 +31,7 @@ caf::result<transactions_ended> record_decision(pointer self, const end_transact
   const auto store = [=](bool) mutable {
     auto end = is_commit ? transaction_end::committed : transaction_end::rolled_back;
     if (batches->empty()) end = transaction_end::gone;
-    const auto broker = caf::actor_cast<delay_host_handle>(self->state.parts.broker);
+    const auto broker = self->state.parts.broker;
     const auto respond = [promise, end]() mutable { promise.deliver(transactions_ended{{end}}); };
     delivering::deliver(self, broker, message_type::transaction, message->take(), [=] {
       delivering::deliver(self, broker, message_type::transaction, std::move(*batches), respond);

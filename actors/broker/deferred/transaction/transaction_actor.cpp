@@ -25,16 +25,14 @@ namespace {
 constexpr std::int32_t read_bytes_max = 1024 * 1024;
 constexpr std::int64_t read_span_max = 1'024;
 
-delay_host_handle host(pointer self) {
-  return caf::actor_cast<delay_host_handle>(self->state.parts.broker);
-}
+local_broker_handle host(pointer self) { return self->state.parts.broker; }
 
 /// What is under way to be read.
 struct reading : wanted_records {
   std::size_t at = 0;
 
-  pull_messages next() const {
-    pull_messages pull;
+  local_pull next() const {
+    local_pull pull;
     pull.group.value = transaction_group;
     pull.client.value = "transactions";
     pull.topic.value = topic;
@@ -226,7 +224,7 @@ caf::error too_early() {
                     "the broker is still loading its open transactions; try again");
 }
 
-caf::result<transactions_ended> take(pointer self, end_transactions& request) {
+caf::result<transactions_ended> take(pointer self, local_decisions& request) {
   auto& state = self->state;
   if (request.producer_group.value == transaction_group) {
     std::erase_if(request.decisions, is_origin_entry);
@@ -259,7 +257,7 @@ namespace {
 
 /// The first offset of a topic's queue that has not expired.
 queue_offset first_kept(pointer self, std::string_view topic) {
-  pull_messages oldest;
+  local_pull oldest;
   oldest.group.value = transaction_group;
   oldest.topic.value = topic;
   oldest.from = {-1}; // the answer to an offset that cannot be says where the queue begins
@@ -403,7 +401,7 @@ caf::behavior transaction_actor(pointer self, const broker_config& config,
   parts.report_inherited(parts.former_end.value > 0);
   begin(self);
   return {
-    [=](end_transactions& request) { return take(self, request); },
+    [=](local_decisions& request) { return take(self, request); },
     [=](const list_transactions& request) -> caf::result<open_transactions> {
       if (!self->state.has_begun) return too_early();
       return list(self, request);

@@ -3,12 +3,16 @@
 #include <functional>
 #include <optional>
 
+#include "actors/broker/protocol/group_handles.hpp"
+#include "actors/broker/protocol/local_broker_handle.hpp"
+#include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/support/live_config.hpp"
 #include "actors/support/ports.hpp"
 #include "config/broker_config.hpp"
 #include "messages/codec/metadata_json.hpp"
 #include "messages/handles/broker.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/local_reads.hpp"
 
 namespace caf {
 class actor_system;
@@ -18,12 +22,12 @@ class execution_unit;
 namespace cafmq {
 
 struct transaction_parts {
-  transaction_host_handle broker;
+  local_broker_handle broker;
   metadata_store_handle metadata_store; ///< knows how far RocketMQ was
   cold_reader_handle cold_reader;
   wall_clock clock;
   /// What a queue of the store has; nullopt: the disk would have to be asked.
-  std::function<std::optional<pulled_messages>(const pull_messages&)> read;
+  std::function<std::optional<pulled_messages>(const local_pull&)> read;
   std::function<queue_offset(std::string_view topic)> end; ///< behind the last message in queue 0
   std::function<topic_deletions()> deletions;
   queue_offset former_end;             ///< where the half messages ended before this broker led

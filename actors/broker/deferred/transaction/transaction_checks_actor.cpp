@@ -12,6 +12,7 @@
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
 #include "messages/trace_context.hpp"
 #include "messages/transaction_checks.hpp"
 
@@ -175,9 +176,7 @@ void wait_for_producers(pointer self, const questions_ptr& all) {
 }
 
 void ask_group(pointer self, const questions_ptr& all) {
-  using finder = typed_handle<transactions_checked(find_producer)>;
-  make_request(self, caf::actor_cast<finder>(self->state.parts.broker), caf::infinite,
-               find_producer{all->group, all->topic})
+  make_request(self, self->state.parts.broker, caf::infinite, find_producer{all->group, all->topic})
     .then(
       [=](const transactions_checked& answer) {
         if (answer.is_asked)
@@ -193,28 +192,28 @@ void ask_group(pointer self, const questions_ptr& all) {
 void park(pointer self, const open_transaction& open) {
   const auto at = self->state.table.find(open.half).at;
   const auto parked = std::make_shared<bool>(false);
-  read(self,
-       {half_topic,
-        {at},
-        [=](const record_view& half) {
-          *parked = true;
-          const bool may_be_there = open.half < self->state.parts.former_end;
-          due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
-          encode_copy(one.drafts, half, parked_topic, half.properties);
-          log::warn("transaction-parked", "the outcome of the transaction of ",
-                    log::one_message{open.unique_key, trace_id_in(half.properties)}, " for topic ",
-                    open.queue.topic, " of producer group ", open.producer_group,
-                    " is unknown; decide with cafmq transaction resolve ", open.unique_key,
-                    " commit|rollback");
-          delivering::deliver(self, caf::actor_cast<delay_host_handle>(self->state.parts.broker),
-                              message_type::transaction, {std::move(one)}, [=] {
-                                self->state.table.end(at, open.half, transaction_end::parked);
-                                note_soon(self);
-                              });
-        },
-        [=](bool) {
-          if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
-        }});
+  read(self, {half_topic,
+              {at},
+              [=](const record_view& half) {
+                *parked = true;
+                const bool may_be_there = open.half < self->state.parts.former_end;
+                due_batch one{{{std::string{parked_topic}}, {0}}, 1, {}, may_be_there};
+                encode_copy(one.drafts, half, parked_topic, half.properties);
+                log::warn("transaction-parked", "the outcome of the transaction of ",
+                          log::one_message{open.unique_key, trace_id_in(half.properties)},
+                          " for topic ", open.queue.topic, " of producer group ",
+                          open.producer_group,
+                          " is unknown; decide with cafmq transaction resolve ", open.unique_key,
+                          " commit|rollback");
+                delivering::deliver(self, self->state.parts.broker, message_type::transaction,
+                                    {std::move(one)}, [=] {
+                                      self->state.table.end(at, open.half, transaction_end::parked);
+                                      note_soon(self);
+                                    });
+              },
+              [=](bool) {
+                if (!*parked) self->state.table.put_off(open, self->state.parts.clock());
+              }});
 }
 
 void ask_due(pointer self) {

@@ -44,8 +44,7 @@ void write_note(pointer self) {
   state.notes.taken += std::ssize(ended);
   due_batch note{{{std::string{half_ends_topic}}, {0}}, 1, {}, false};
   encode_note(note.drafts, ended, state.table.settled(), state.parts.clock());
-  delivering::deliver(self, caf::actor_cast<delay_host_handle>(state.parts.broker),
-                      message_type::transaction, {std::move(note)},
+  delivering::deliver(self, state.parts.broker, message_type::transaction, {std::move(note)},
                       [self, ended = std::move(ended)] {
                         auto& now = self->state;
                         now.table.noted(now.parts.end(half_ends_topic) + -1, ended);

@@ -14,6 +14,7 @@
 #include "actors/broker/deferred/due_batches.hpp"
 #include "actors/broker/deferred/transaction/transaction_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_table.hpp"
+#include "messages/local_decisions.hpp"
 #include "messages/message_carrier.hpp"
 
 // The inside of the actor that ends transactions: transaction_actor.cpp carries out decisions,
@@ -35,7 +36,7 @@ struct recovery_step {
 
 /// What a producer has decided, on its way.
 struct decisions {
-  end_transactions request;
+  local_decisions request;
   caf::typed_response_promise<transactions_ended> promise;
   transactions_ended answer;
   std::vector<std::size_t> undecided;       ///< indices: nothing is done about these yet
@@ -113,7 +114,7 @@ void find_earlier_outcome(pointer self, const record_view& half, transaction_sta
 void settle_inherited_later(pointer self, std::chrono::minutes after);
 
 /// Stores an operator's decision about a parked message, after which that may expire.
-caf::result<transactions_ended> record_decision(pointer self, const end_transactions& request);
+caf::result<transactions_ended> record_decision(pointer self, const local_decisions& request);
 
 /// Asks producers about what stays open. Only the earliest reminder counts.
 void look_later(pointer self, std::chrono::milliseconds after = std::chrono::seconds{1});

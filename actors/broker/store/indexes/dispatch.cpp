@@ -10,6 +10,7 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/metadata_log.hpp"
+#include "messages/send_receipt.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq {
@@ -83,7 +84,7 @@ record_dispatch dispatch(const record_view& record, const delay_levels& delays,
   return result;
 }
 
-caf::expected<byte_block> burst_dispatch::number(const send_batch& batch) {
+caf::expected<byte_block> burst_dispatch::number(const local_send& batch) {
   if (!contents_.light) return batch.drafts;
   return contents_.light->number(batch);
 }

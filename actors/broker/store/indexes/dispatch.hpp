@@ -9,8 +9,8 @@
 #include "actors/broker/store/store_contents.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
+#include "messages/local_send.hpp"
 #include "messages/message.hpp"
-#include "messages/producing.hpp"
 
 namespace cafmq {
 
@@ -57,7 +57,7 @@ public:
   bool empty() const { return runs_.empty(); }
   /// The valid drafts of a batch as they are stored, with their offsets in light queues. Error:
   /// message_illegal.
-  caf::expected<byte_block> number(const send_batch& batch);
+  caf::expected<byte_block> number(const local_send& batch);
   /// What is added next belongs to `queue`.
   void begin(std::shared_ptr<stored_queue> queue);
   /// Pre: `begin`; the record is stamped.

@@ -26,7 +26,7 @@ std::string_view unique_key_of(const record_view& record) {
 }
 
 /// Records of the log that may be `first`, which has `key`.
-std::vector<log_position> candidates(const store_contents& contents, const send_batch& batch,
+std::vector<log_position> candidates(const store_contents& contents, const local_send& batch,
                                      const record_view& first, std::string_view key) {
   if (contents.config.message_index_enable) {
     const auto newest = contents.newest_time.load(std::memory_order_relaxed);
@@ -62,7 +62,7 @@ std::vector<log_position> candidates(const store_contents& contents, const send_
 
 /// D24: a transaction or timer goes on in later copies of its record, and the first one then counts
 /// as done. If a later one is damaged, only the message that is sent again can replace it.
-bool may_have_lost_its_copy(const store_contents& contents, const send_batch& batch,
+bool may_have_lost_its_copy(const store_contents& contents, const local_send& batch,
                             log_position position) {
   return !batch.was_accepted
          && (batch.topic.value == half_topic || batch.topic.value == timer_topic)
@@ -71,7 +71,7 @@ bool may_have_lost_its_copy(const store_contents& contents, const send_batch& ba
 }
 
 /// The batch if it lies at `position`: as it was sent, message behind message.
-std::optional<earlier_send> batch_at(const store_contents& contents, const send_batch& batch,
+std::optional<earlier_send> batch_at(const store_contents& contents, const local_send& batch,
                                      log_position position) {
   if (position < batch.not_before || contents.deletions.covers(batch.topic.value, position)
       || may_have_lost_its_copy(contents, batch, position))
@@ -109,7 +109,7 @@ std::optional<earlier_send> batch_at(const store_contents& contents, const send_
 } // namespace
 
 std::optional<earlier_send> find_earlier_send(const store_contents& contents,
-                                              const send_batch& batch) {
+                                              const local_send& batch) {
   const auto first = check_record(batch.drafts.span());
   if (first.kind != record_kind::valid) return std::nullopt;
   const auto key = unique_key_of(first.record);
@@ -119,7 +119,7 @@ std::optional<earlier_send> find_earlier_send(const store_contents& contents,
   return std::nullopt;
 }
 
-send_batch rest_of(const send_batch& batch, std::size_t stored_bytes) {
+local_send rest_of(const local_send& batch, std::size_t stored_bytes) {
   auto rest = batch;
   const auto drafts = batch.drafts.span().subspan(stored_bytes);
   rest.drafts = byte_block{{drafts.begin(), drafts.end()}};

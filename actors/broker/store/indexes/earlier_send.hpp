@@ -3,7 +3,8 @@
 #include <optional>
 
 #include "actors/broker/store/store_contents.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -20,9 +21,9 @@ struct earlier_send {
 /// in the key index; without one at the last few thousand messages of the queue. For the writer's
 /// thread, which has published what it stored.
 std::optional<earlier_send> find_earlier_send(const store_contents& contents,
-                                              const send_batch& batch);
+                                              const local_send& batch);
 
 /// What is left of a batch behind its first `stored_bytes`.
-send_batch rest_of(const send_batch& batch, std::size_t stored_bytes);
+local_send rest_of(const local_send& batch, std::size_t stored_bytes);
 
 } // namespace cafmq

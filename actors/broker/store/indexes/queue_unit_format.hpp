@@ -2,6 +2,7 @@
 
 #include "actors/broker/store/indexes/consume_queue.hpp"
 #include "messages/codec/big_endian.hpp"
+#include "messages/read_lease.hpp"
 
 // The layout that `queue_unit` describes.
 

@@ -8,6 +8,7 @@
 #include "actors/broker/store/log/log_reader.hpp"
 #include "actors/broker/store/log/record_verification.hpp"
 #include "actors/broker/store/queue_reading.hpp"
+#include "messages/batch_messages.hpp"
 #include "messages/codec/record_checksum.hpp"
 
 namespace cafmq {

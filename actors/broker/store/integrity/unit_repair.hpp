@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "actors/broker/store/store_contents.hpp"
-#include "messages/consuming.hpp"
+#include "messages/message_filter.hpp"
 
 namespace cafmq {
 

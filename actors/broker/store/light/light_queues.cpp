@@ -8,6 +8,7 @@
 #include "actors/broker/store/log/record_verification.hpp"
 #include "actors/support/log.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -132,7 +133,7 @@ caf::expected<std::string> light_queues::offsets_for(std::string_view names, boo
   return list;
 }
 
-caf::expected<byte_block> light_queues::number(const send_batch& batch) {
+caf::expected<byte_block> light_queues::number(const local_send& batch) {
   if (batch.drafts.view().find(light_names_property) == std::string_view::npos) return batch.drafts;
   const bool is_delivery = feeds_light_queues(batch.topic.value);
   if (batch.was_accepted && !is_delivery) return batch.drafts;

@@ -6,7 +6,7 @@
 
 #include "actors/broker/store/light/light_index.hpp"
 #include "actors/broker/store/store_contents.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
@@ -23,7 +23,7 @@ public:
 
   /// The drafts with their offsets, which are taken once the records are staged. Error:
   /// message_illegal, unless the batch was accepted earlier.
-  caf::expected<byte_block> number(const send_batch& batch);
+  caf::expected<byte_block> number(const local_send& batch);
   /// Each record of the open burst, in order.
   void stage(const record_view& record);
   /// Takes back the records at or after `position`.

@@ -106,7 +106,7 @@ std::vector<light_entry> light_reader::between(queue_offset from, queue_offset e
 }
 
 /// From `reply.next` on.
-void light_reader::collect(const pull_messages& request, const property_filter* condition,
+void light_reader::collect(const local_pull& request, const property_filter* condition,
                            pulled_messages& reply) const {
   std::int64_t examined = std::max(request.count_max, 1);
   if (request.filter != message_filter{} || request.selects)
@@ -144,7 +144,7 @@ void light_reader::collect(const pull_messages& request, const property_filter* 
   reply.records = without_checksums(std::move(records));
 }
 
-caf::expected<pulled_messages> light_reader::read(const pull_messages& request,
+caf::expected<pulled_messages> light_reader::read(const local_pull& request,
                                                   const property_filter* condition) const {
   const auto first = first_from(contents_.log.read_begin());
   pulled_messages reply;

@@ -6,6 +6,8 @@
 
 #include "actors/broker/store/light/light_queues.hpp"
 #include "messages/consuming.hpp"
+#include "messages/local_reads.hpp"
+#include "messages/queue_bounds.hpp"
 
 namespace cafmq {
 
@@ -29,7 +31,7 @@ public:
   wall_time_ms store_time(queue_offset offset) const;
   queue_offset search(wall_time_ms time, time_boundary boundary) const;
   /// The records keep their topic, and get the queue id and the offset that they have here.
-  caf::expected<pulled_messages> read(const pull_messages& request,
+  caf::expected<pulled_messages> read(const local_pull& request,
                                       const property_filter* condition) const;
 
 private:
@@ -39,7 +41,7 @@ private:
   std::optional<light_entry> first_from(queue_offset offset) const;
   std::vector<light_entry> between(queue_offset from, queue_offset end) const;
   wall_time_ms time_of(const light_entry& entry) const;
-  void collect(const pull_messages& request, const property_filter* condition,
+  void collect(const local_pull& request, const property_filter* condition,
                pulled_messages& reply) const;
 
   const store_contents& contents_;

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "actors/broker/protocol/store_handles.hpp"
 #include "actors/support/ports.hpp"
-#include "messages/handles/store.hpp"
 
 namespace caf {
 class actor_system;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "actors/broker/store/store_directory.hpp"
-#include "messages/replication.hpp"
+#include "messages/log_extent.hpp"
 
 namespace cafmq {
 

@@ -14,8 +14,8 @@
 #include "actors/broker/shared/persistent_map.hpp"
 #include "actors/broker/store/clock_jumps.hpp"
 #include "actors/broker/store/store_directory.hpp"
+#include "messages/log_extent.hpp"
 #include "messages/message.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 

@@ -12,7 +12,6 @@
 #include "actors/broker/store/clock_jumps.hpp"
 #include "actors/broker/store/sealed/compaction_plan.hpp"
 #include "actors/broker/store/store_contents.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 

@@ -6,6 +6,7 @@
 #include "actors/broker/store/tier/tier_format.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/metadata_log.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -14,14 +15,14 @@ const local_queue& catalog_queue() {
   return queue;
 }
 
-send_batch metadata_batch(queue_id queue, std::string_view body, wall_time_ms now) {
+local_send metadata_batch(queue_id queue, std::string_view body, wall_time_ms now) {
   draft record;
   record.topic = metadata_topic;
   record.born_timestamp = now;
   record.body = body;
   byte_block::bytes bytes;
   encode_draft(bytes, record);
-  send_batch batch;
+  local_send batch;
   batch.topic.value = metadata_topic;
   batch.queue = queue;
   batch.drafts = byte_block{std::move(bytes)};

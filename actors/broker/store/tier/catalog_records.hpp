@@ -1,7 +1,7 @@
 #pragma once
 
 #include "actors/broker/store/store_contents.hpp"
-#include "messages/producing.hpp"
+#include "messages/local_send.hpp"
 
 namespace cafmq {
 
@@ -11,7 +11,7 @@ namespace cafmq {
 const local_queue& catalog_queue();
 
 /// A record of the metadata topic.
-send_batch metadata_batch(queue_id queue, std::string_view body, wall_time_ms now);
+local_send metadata_batch(queue_id queue, std::string_view body, wall_time_ms now);
 
 /// The records of a snapshot that will begin at offset `first`. `former`: where the last one began.
 std::vector<std::string> snapshot_bodies(std::string_view text, queue_offset first,

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/broker/store/store_contents.hpp"
+#include "messages/send_result.hpp"
 
 namespace cafmq {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "messages/log_extent.hpp"
 #include "messages/message.hpp"
-#include "messages/replication.hpp"
 
 namespace cafmq {
 

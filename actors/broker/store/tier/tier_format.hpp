@@ -19,7 +19,7 @@ namespace cafmq {
 //   slot          where a page is: place 8, bytes 8
 //   page          hash of a key or of a log position 4, block number 4; repeated
 //   catalog       one frame: `tier_catalog`, and in the bucket the metadata. What release 1.2 lacks
-//                 comes last, where it does not look; for it a queue includes what waits
+//                 comes last; in its catalogs, a queue includes what waits
 //
 // Tables and catalogs begin with a format number. Their numbers are LEB128; the others are
 // big-endian.

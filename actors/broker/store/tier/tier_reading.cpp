@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/broker/store/tier/tier_location.hpp"
+#include "messages/admin.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"

@@ -3,7 +3,6 @@
 #include <functional>
 
 #include "actors/broker/store/tier/tier_cache.hpp"
-#include "messages/admin.hpp"
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/record.hpp"
 

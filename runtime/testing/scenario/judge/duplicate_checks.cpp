@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "messages/compaction.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"

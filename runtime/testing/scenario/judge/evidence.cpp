@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "messages/compaction.hpp"
 #include "messages/send_result.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/batch_messages.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/name_table.hpp"

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "messages/compaction.hpp"
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/pop_rules.hpp"

@@ -3,6 +3,7 @@
 #include <optional>
 #include <set>
 
+#include "messages/compaction.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"

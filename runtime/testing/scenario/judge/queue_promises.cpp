@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "messages/compaction.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"

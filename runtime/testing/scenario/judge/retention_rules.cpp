@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "messages/compaction.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_message.hpp"

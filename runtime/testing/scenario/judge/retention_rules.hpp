@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/topic_retention.hpp"
 #include "runtime/testing/scenario/judge/calendar.hpp"
 
 namespace cafmq::scenario {

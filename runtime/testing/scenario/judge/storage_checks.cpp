@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "messages/compaction.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
 #include "runtime/testing/scenario/judge/replica_history.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/group_progress.hpp"
 #include "runtime/testing/scenario/judge/judgement.hpp"
 #include "runtime/testing/scenario/real/real_cluster.hpp"
 

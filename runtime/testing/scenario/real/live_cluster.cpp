@@ -7,6 +7,7 @@
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/topic_questions.hpp"

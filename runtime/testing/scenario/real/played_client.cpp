@@ -212,7 +212,7 @@ private:
     const bool is_right = answer && answer->body() == answer_for(name);
     auto one = now(is_right ? happening::acknowledged : happening::in_doubt, name);
     if (!is_right)
-      one.text = answer ? "it received the reply to another request" : answer.sentence();
+      one.text = answer ? "it received the reply to another request" : answer.message();
     write_out(event_line(one));
   }
 
@@ -255,7 +255,7 @@ private:
       } else {
         const bool is_open = outcome.code() == errc::outcome_unknown;
         one.what = is_open ? happening::in_doubt : happening::refused;
-        one.text = outcome.sentence();
+        one.text = outcome.message();
       }
       lines += event_line(one);
     }
@@ -297,7 +297,7 @@ public:
 
 private:
   static void check(const result<done>& outcome) {
-    if (!outcome) throw std::invalid_argument(outcome.sentence());
+    if (!outcome) throw std::invalid_argument(outcome.message());
   }
 
   consumer_config as_role(consumer_config config) const {

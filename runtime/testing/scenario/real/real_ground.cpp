@@ -244,7 +244,7 @@ void real_ground::note_outcome(const message& m, const result<send_result>& how)
                   how->queue_offset()};
   else {
     told.what = how.code() == errc::outcome_unknown ? happening::in_doubt : happening::refused;
-    told.text = how.sentence();
+    told.text = how.message();
   }
   told_.put(std::move(told));
 }

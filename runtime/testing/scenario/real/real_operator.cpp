@@ -155,7 +155,7 @@ std::string real_operator::resend_truncated(const std::string& replica, const st
     });
   if (done && done->refused.empty()) return {};
   return "what " + replica + " has set aside cannot be resent: "
-         + (done ? done->refused.begin()->second.reason : done.sentence());
+         + (done ? done->refused.begin()->second.reason : done.message());
 }
 
 // -- steps ----------------------------------------------------------------------------------------

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "messages/name_server.hpp"
+
 namespace cafmq::scenario::sdk {
 
 std::shared_ptr<remoting_channel::connection>

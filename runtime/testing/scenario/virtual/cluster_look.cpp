@@ -6,6 +6,7 @@
 
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/store_findings.hpp"
+#include "config/broker_config.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/group_list.hpp"
 #include "messages/admin/lane_report.hpp"
@@ -13,7 +14,12 @@
 #include "messages/admin/topic_overview.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/batch_messages.hpp"
+#include "messages/consuming.hpp"
 #include "messages/group_flow.hpp"
+#include "messages/group_progress.hpp"
+#include "messages/groups.hpp"
+#include "messages/replication_status.hpp"
+#include "messages/storing.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
@@ -231,8 +237,8 @@ void look_at(deterministic_system& system, const broker_handle& broker, const st
   }
 }
 
-void look_at(deterministic_system& system, const name_server_handle& server,
-             const std::string& name, last_look& result) {
+void look_at_name_server(deterministic_system& system, const name_server_handle& server,
+                         const std::string& name, last_look& result) {
   const auto told = system.await<topic_overview>(server, describe_topics{}, answer_limit);
   if (!told) return;
   broker_topics table{name, {}};
@@ -296,8 +302,8 @@ std::string description_of(deterministic_system& system, const broker_handle& br
   return result;
 }
 
-std::string description_of(deterministic_system& system, const consumer_handle& consumer,
-                           const std::string& name) {
+std::string description_of_consumer(deterministic_system& system, const consumer_handle& consumer,
+                                    const std::string& name) {
   const auto now = system.await<consumer_status>(consumer, get_consumer_status{}, answer_limit);
   if (!now) return name + " does not respond\n";
   std::string result = name + (now->problem.empty() ? "" : ": " + now->problem) + "\n";

@@ -4,9 +4,11 @@
 #include <optional>
 #include <string>
 
+#include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "messages/admin/broker_status.hpp"
 #include "messages/client_consuming.hpp"
-#include "messages/handles/store.hpp"
+#include "messages/handles/broker.hpp"
+#include "messages/handles/name_server.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"
 #include "runtime/testing/simulation/deterministic_system.hpp"
 
@@ -43,15 +45,15 @@ std::string untold_topic(simulation::deterministic_system& system, const name_se
 void look_at(simulation::deterministic_system& system, const broker_handle& broker,
              const std::string& name, last_look& result);
 /// Adds what a name server tells of topics.
-void look_at(simulation::deterministic_system& system, const name_server_handle& server,
-             const std::string& name, last_look& result);
+void look_at_name_server(simulation::deterministic_system& system, const name_server_handle& server,
+                         const std::string& name, last_look& result);
 
 /// What a broker, its queues and its groups hold, for people.
 std::string description_of(simulation::deterministic_system& system, const broker_handle& broker,
                            const std::string& name);
 /// The same of a consumer.
-std::string description_of(simulation::deterministic_system& system,
-                           const consumer_handle& consumer, const std::string& name);
+std::string description_of_consumer(simulation::deterministic_system& system,
+                                    const consumer_handle& consumer, const std::string& name);
 
 /// D28: an offset of a group at the slave that is ahead of the master's, in a sentence; empty:
 /// none.

@@ -7,8 +7,8 @@
 
 #include "messages/controlling.hpp"
 #include "messages/name_server.hpp"
-#include "messages/producing.hpp"
 #include "messages/replication.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/scenario/chronicle.hpp"
 
 namespace cafmq::scenario {

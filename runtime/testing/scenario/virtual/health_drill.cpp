@@ -7,6 +7,7 @@
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/testing/scenario/explore/dice.hpp"
@@ -44,12 +45,12 @@ private:
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask(const Handle& to, Request request) {
     if (!to) return make_error(errc::broker_not_exist, "it does not run");
-    return cluster_.system.await<Reply>(caf::actor_cast<caf::actor>(to), std::move(request), 6s);
+    return cluster_.system.await<Reply>(to, std::move(request), 6s);
   }
 
   broker_handle master(const std::string& broker) {
     const auto name = stage_.master_of(broker);
-    return name.empty() ? broker_handle{} : cluster_.broker(name);
+    return name.empty() ? broker_handle{} : broker_handle{cluster_.broker(name)};
   }
 
   bool set_probe_topic(const std::string& broker, const char* retention) {

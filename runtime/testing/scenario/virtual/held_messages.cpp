@@ -8,6 +8,9 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/storage/truncated_store.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 

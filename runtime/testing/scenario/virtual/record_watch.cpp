@@ -8,6 +8,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/storage_look.hpp"

@@ -5,6 +5,7 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/compaction.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/log_contents.hpp"

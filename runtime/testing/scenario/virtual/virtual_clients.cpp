@@ -46,7 +46,7 @@ caf::error virtual_performance::add_clients() {
 
 /// For gRPC consumers, FIFO and lite topics are settings of the group.
 caf::error virtual_performance::configure_groups() {
-  std::map<std::string, configure_group> changes;
+  std::map<std::string, update_group> changes;
   for (const auto& client : story_.clients)
     if (const auto* member = std::get_if<member_role>(&client.does);
         member && (uses_grpc(client) || needs_created_group(story_, *member))) {

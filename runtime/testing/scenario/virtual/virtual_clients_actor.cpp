@@ -377,8 +377,7 @@ caf::actor spawn_sender(caf::actor_system& system, const std::string& name, cons
 
 listener_handle spawn_listener(caf::actor_system& system, const std::string& name,
                                const member_role& role, event_sink tell, producer_handle answers) {
-  return caf::actor_cast<listener_handle>(
-    system.spawn(listener_actor, name, role, std::move(tell), std::move(answers)));
+  return system.spawn(listener_actor, name, role, std::move(tell), std::move(answers));
 }
 
 caf::actor spawn_popping_member(caf::actor_system& system, const std::string& name,

@@ -20,7 +20,7 @@ std::string virtual_performance::describe() {
     if (const auto silence = why_silent(name); !silence.empty())
       result += silence;
     else if (client.consumer)
-      result += description_of(cluster_.system, client.consumer, name);
+      result += description_of_consumer(cluster_.system, client.consumer, name);
     else if (std::holds_alternative<member_role>(client.role.does))
       result += name + " pops with the " + client.role.sdk + " SDK\n";
     else

@@ -11,8 +11,7 @@ caf::error virtual_performance::create_lanes() {
     for (const auto& broker : broker_names(story_)) {
       const auto master = master_of(broker);
       if (master.empty()) continue;
-      const configure_group change{.group = {lane},
-                                   .attributes = {{lane_parent_attribute, parent}}};
+      const update_group change{.group = {lane}, .attributes = {{lane_parent_attribute, parent}}};
       const auto done = cluster_.system.await<group_updated>(cluster_.broker(master), change,
                                                              std::chrono::seconds{5});
       if (!done && unless_in_effect(done.error())) return done.error();
@@ -46,7 +45,7 @@ caf::error virtual_performance::set_first_offsets() {
 }
 
 /// A broker without a master learns the change from the others.
-void virtual_performance::configure_everywhere(const configure_group& change,
+void virtual_performance::configure_everywhere(const update_group& change,
                                                const std::function<void()>& confirmed) {
   const auto open = std::make_shared<std::size_t>(broker_names(story_).size());
   for (const auto& broker : broker_names(story_))
@@ -60,15 +59,16 @@ void virtual_performance::configure_everywhere(const configure_group& change,
 caf::error virtual_performance::change_groups(const step& what) {
   const auto parents = lane_parents(story_);
   for (const auto& group : what.who) {
-    configure_group change{.group = {group}};
+    update_group change{.group = {group}};
     if (what.what == deed::pause || what.what == deed::resume) {
       change.consume_enable = what.what == deed::resume ? 1 : 0;
     } else if (what.what == deed::limit) {
-      change.attributes[rate_limit_attribute] = what.amount > 0 ? std::to_string(what.amount) : "";
+      change.attributes[rate_limit_attribute] =
+        set_or_removed(what.amount > 0 ? std::to_string(what.amount) : "");
     } else if (parents.contains(group)) {
       const bool closes = what.what == deed::close_lane;
       change.attributes = {{lane_parent_attribute, parents.at(group)},
-                           {lane_closed_attribute, closes ? "true" : ""}};
+                           {lane_closed_attribute, set_or_removed(closes ? "true" : "")}};
       if (!closes) change.attributes[lane_percent_attribute] = std::to_string(what.amount);
     } else {
       return make_error(errc::invalid_parameter,

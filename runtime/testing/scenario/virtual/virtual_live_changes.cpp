@@ -19,8 +19,7 @@ constexpr std::chrono::seconds operator_patience{3};
 
 template <class Reply, class Handle, class Request>
 caf::error outcome_of(simulation::deterministic_system& system, const Handle& to, Request request) {
-  const auto done =
-    system.await<Reply>(caf::actor_cast<caf::actor>(to), std::move(request), operator_patience);
+  const auto done = system.await<Reply>(to, std::move(request), operator_patience);
   return done ? caf::error{} : done.error();
 }
 
@@ -78,7 +77,7 @@ caf::error virtual_performance::set_controllers(const std::vector<std::string>& 
     wanted.addresses.push_back(cluster_.address(name));
   for (const auto& name : controllers_of(story_)) {
     if (!answers(name)) continue;
-    const auto controller = caf::actor_cast<caf::actor>(cluster_.controller(name));
+    const auto controller = cluster_.controller(name);
     const auto status = cluster_.system.ask<controller_status>(controller, get_controller_status{});
     const auto now = cluster_.system.ask<controller_set>(controller, get_controller_set{});
     if (!status || !now || status->leader != status->id) continue;

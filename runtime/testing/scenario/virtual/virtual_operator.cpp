@@ -225,9 +225,9 @@ virtual_performance::force_master(const std::string& broker,
   for (const auto& name : deciders) {
     if (fullest.empty() || !answers(name)) continue;
     chosen(fullest);
-    const auto decider = name == broker ? caf::actor_cast<caf::actor>(cluster_.broker(name))
-                                        : caf::actor_cast<caf::actor>(cluster_.controller(name));
-    const auto done = cluster_.system.await<reign>(decider, request, 5s);
+    const auto done = name == broker
+                        ? cluster_.system.await<reign>(cluster_.broker(name), request, 5s)
+                        : cluster_.system.await<reign>(cluster_.controller(name), request, 5s);
     if (done) return {};
     problem = done.error();
   }

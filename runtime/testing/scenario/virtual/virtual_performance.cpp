@@ -88,25 +88,19 @@ virtual_performance::virtual_performance(std::uint64_t seed)
     if (what.match_elements<copy_log>()) single_fault_.replicates(who);
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
-    else if (what.match_elements<register_replica>())
-      tell_if_new(duties_.registered(who, what.get_as<register_replica>(0).replica));
-    else if (what.match_elements<register_in_zone>())
-      tell_if_new(duties_.registered(who, what.get_as<register_in_zone>(0).registration.replica));
     else if (what.match_elements<copy_log>())
       tell_if_new(duties_.copies(who, what.get_as<copy_log>(0)));
     else if (what.match_elements<send_batch>())
       records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<send_batch>(0));
+    else if (what.match_elements<local_send>()) // of a proxy: all share one actor system
+      records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<local_send>(0));
     else if (what.match_elements<learner_request>()
              && what.get_as<learner_request>(0).type == remoting::native_type<follow_log>)
       records_.will_copy(who);
     else if (what.match_elements<followed_log>())
       records_.will_copy(cluster_.system.scheduler().name_of(to));
-    else if (what.match_elements<member_told>())
-      note_reign(what.get_as<member_told>(0).reign);
     else if (what.match_elements<replica_directive>())
       note_reign(what.get_as<replica_directive>(0).told.reign);
-    else if (what.match_elements<reign_changed>())
-      note_reign(what.get_as<reign_changed>(0).reign);
     for (const auto& receipt : receipts_in(what)) {
       tell_if_new(duties_.acknowledged(who, receipt));
       if (receipt.first_position.value > 0 && is_consumer(cluster_.system.scheduler().name_of(to)))
@@ -432,7 +426,7 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   for (const auto& broker : broker_names(story_))
     look_at_replicas(broker, result);
   for (const auto& server : sites_.name_servers())
-    look_at(cluster_.system, cluster_.name_server(server), server, result);
+    look_at_name_server(cluster_.system, cluster_.name_server(server), server, result);
   records_.look();
   result.audit = records_.take();
   result.has_read_disks = true;

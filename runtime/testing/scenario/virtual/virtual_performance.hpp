@@ -13,7 +13,7 @@
 #include "actors/client/producer/producer_actor.hpp"
 #include "actors/support/log.hpp"
 #include "config/config_reader.hpp"
-#include "messages/admin/group_configuration.hpp"
+#include "messages/admin/group_changes.hpp"
 #include "messages/admin/promotion.hpp"
 #include "runtime/testing/scenario/cluster/node_settings.hpp"
 #include "runtime/testing/scenario/stage.hpp"
@@ -108,7 +108,7 @@ private:
   caf::error create_lanes();
   caf::error set_first_offsets();
   caf::error change_groups(const step& what);
-  void configure_everywhere(const configure_group& change, const std::function<void()>& confirmed);
+  void configure_everywhere(const update_group& change, const std::function<void()>& confirmed);
   void resume_groups();
   /// Lets time pass until there is no `problem` any more.
   caf::error await(const std::function<std::string()>& problem);

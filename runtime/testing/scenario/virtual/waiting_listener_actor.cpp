@@ -62,7 +62,7 @@ waiting_listener_actor(waiting_inbox::stateful_pointer<waiting_state> self,
 
 listener_handle spawn_waiting_listener(caf::actor_system& system,
                                        std::shared_ptr<batch_line> line) {
-  return caf::actor_cast<listener_handle>(system.spawn(waiting_listener_actor, std::move(line)));
+  return system.spawn(waiting_listener_actor, std::move(line));
 }
 
 } // namespace cafmq::scenario

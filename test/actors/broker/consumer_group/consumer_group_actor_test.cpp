@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/group_stage.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "messages/admin/group_description.hpp"
 
 using namespace std::chrono_literals;

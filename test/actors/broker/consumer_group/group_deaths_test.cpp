@@ -3,6 +3,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
+#include "messages/groups.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;
@@ -21,7 +22,7 @@ TEST_CASE("C15 consumer_group: a hundred histories of deaths leave every queue w
                                       {{"g"},
                                        {},
                                        nobody.as<metadata_store_handle>(),
-                                       host.as<group_host_handle>(),
+                                       host.as<local_broker_handle>(),
                                        [](const local_queue&) { return queue_bounds{}; },
                                        system.clock()});
     std::map<std::string, test::probe> living;

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/group_stage.hpp"
+#include "messages/local_reads.hpp"
 
 using namespace std::chrono_literals;
 
@@ -28,7 +29,7 @@ struct fixture : test::group_stage {
 
 TEST_CASE_FIXTURE(fixture, "group: a waiting pop is told to try again when the group stops") {
   join_both(); // they keep their queues, so the pop waits
-  pop_messages wanted{{"g"}, {"c"}, {"orders"}};
+  local_pop wanted{{{"g"}, {"c"}, {"orders"}}};
   wanted.suspend = 20s;
   wanted.queues = 4;
   auto pop = system.request<popped_messages>(group, wanted);

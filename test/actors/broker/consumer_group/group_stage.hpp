@@ -8,6 +8,7 @@
 
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "messages/groups.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 
@@ -45,13 +46,14 @@ struct group_stage {
                            {{name},
                             stored->offsets,
                             metadata,
-                            host.as<group_host_handle>(),
+                            host.as<local_broker_handle>(),
                             [](const local_queue&) {
                               return queue_bounds{{2}, {100}, 0, 0};
                             },
                             system.clock(),
                             past,
                             std::move(owners),
+                            stored->resets,
                             {},
                             {},
                             {},

@@ -1,8 +1,10 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/consumer_group/group_stage.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/choosing_members.hpp"
+#include "messages/popping.hpp"
 
 using namespace std::chrono_literals;
 

@@ -114,7 +114,7 @@ struct parent_stage {
   }
 
   void seek(const std::string& name, lite_start start, std::int64_t value = 0) {
-    sync_lite_topics request;
+    local_lite_sync request;
     request.start = start;
     request.start_value = value;
     queue.seek(name, request, {first, {std::ssize(topics)}}, wall);

@@ -15,7 +15,7 @@ using names = std::vector<std::string>;
 struct table_stage {
   errc sync(const std::string& client, lite_change change, names some, std::uint64_t before = 0,
             std::uint64_t after = 0) {
-    sync_lite_topics request{{"g"}, {client}, {"chats"}, change, std::move(some), before, after};
+    local_lite_sync request{{{"g"}, {client}, {"chats"}, change, std::move(some), before, after}};
     request.is_exclusive = is_exclusive;
     return code_of(table.sync(request, now));
   }

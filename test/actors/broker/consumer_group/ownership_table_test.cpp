@@ -4,6 +4,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/ownership_table.hpp"
+#include "messages/subscription.hpp"
 
 using namespace std::chrono_literals;
 

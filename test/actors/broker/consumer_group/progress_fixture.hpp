@@ -14,6 +14,7 @@ struct progress_fixture {
   struct saved_group {
     std::vector<queue_position> offsets; ///< later ones win
     std::vector<queue_owner> owners;
+    std::vector<queue_reset> resets;
     progress_machine::grant_number grants = 0;
   };
 
@@ -38,7 +39,10 @@ struct progress_fixture {
   void save() {
     for (auto& one : machine.take_changed_offsets())
       saved.offsets.push_back(std::move(one));
-    if (auto owners = machine.take_changed_owners(now)) saved.owners = std::move(*owners);
+    if (auto owners = machine.take_changed_owners(now)) {
+      saved.owners = std::move(owners->owners);
+      saved.resets = std::move(owners->resets);
+    }
     saved.grants = machine.last_grant();
   }
   void confirm() {
@@ -46,7 +50,7 @@ struct progress_fixture {
     machine.confirm_grants(saved.grants);
   }
   void fail_over() {
-    machine = progress_machine({}, {"g"}, facts(), saved.offsets, saved.owners, now);
+    machine = progress_machine({}, {"g"}, facts(), saved.offsets, saved.owners, saved.resets, now);
     saved.grants = 0;
   }
   static join_consumer_group join_request(const client_id& client, bool chooses = true) {

@@ -160,9 +160,9 @@ TEST_CASE_FIXTURE(fixture, "reset_table: a reset is kept as long as messages fro
   };
   CHECK_FALSE(expires_at(0));
   CHECK_FALSE(expires_at(99));
-  CHECK(resets.marks({}).size() == 1);
+  CHECK(resets.to_save({}).size() == 1);
   CHECK(expires_at(101));
-  CHECK(resets.marks({}).empty());
+  CHECK(resets.to_save({}).empty());
 }
 
 TEST_CASE_FIXTURE(fixture, "progress_machine: a topic can be removed once nobody subscribes") {

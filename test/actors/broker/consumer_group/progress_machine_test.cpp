@@ -2,6 +2,8 @@
 #include <random>
 
 #include "actors/broker/consumer_group/progress_fixture.hpp"
+#include "actors/broker/protocol/metadata_messages.hpp"
+#include "messages/send_receipt.hpp"
 
 using namespace std::chrono_literals;
 

@@ -54,7 +54,7 @@ struct member : test::broker_stage {
     groups_document of_groups;
     of_groups.groups[{group}] = {};
     group_progress progress{{group}, {{{{topics.front()}, {0}}, {42}}}};
-    return {9, write_topics_json(of_topics), write_groups_json(of_groups), {progress}};
+    return {write_topics_json(of_topics), write_groups_json(of_groups), {progress}};
   }
   queue_offset stored_offset(const std::string& group) {
     auto progress = system.ask<group_progress>(metadata, load_offsets{{group}});

@@ -5,6 +5,8 @@
 #include "actors/broker/dispatch/delay_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 
 namespace delay_rules_test {
 
@@ -28,8 +30,8 @@ byte_block::bytes draft_with(const property_map& properties) {
   return drafts;
 }
 
-send_batch batch_with(const property_map& properties) {
-  send_batch batch;
+local_send batch_with(const property_map& properties) {
+  local_send batch;
   batch.topic = {"orders"};
   batch.queue = {3};
   batch.count = 1;
@@ -37,7 +39,7 @@ send_batch batch_with(const property_map& properties) {
   return batch;
 }
 
-send_batch batch_of_two(const property_map& first, const property_map& second) {
+local_send batch_of_two(const property_map& first, const property_map& second) {
   auto batch = batch_with(first);
   auto drafts = draft_with(first);
   const auto more = draft_with(second);
@@ -47,7 +49,7 @@ send_batch batch_of_two(const property_map& first, const property_map& second) {
   return batch;
 }
 
-auto put_off(send_batch& batch, const store_config& store = {}) {
+auto put_off(local_send& batch, const store_config& store = {}) {
   return put_off_delayed(batch, delay_levels{}, store, now);
 }
 

@@ -8,6 +8,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace retry_rules_test {
 
@@ -32,8 +33,8 @@ byte_block pulled(std::string_view topic, const property_map& properties, std::i
   return byte_block{std::move(bytes)};
 }
 
-return_messages returned(byte_block record, std::int32_t failures, std::int32_t level = 0) {
-  return {{"billing"}, std::move(record), failures, level, -1};
+local_return returned(byte_block record, std::int32_t failures, std::int32_t level = 0) {
+  return {{{"billing"}, std::move(record), failures, level, -1}};
 }
 
 } // namespace
@@ -110,7 +111,7 @@ TEST_CASE("retry_rules: many messages go together, as far as a batch may hold th
 
 TEST_CASE("retry_rules: what is no message is refused") {
   const auto nothing = returned({}, 1);
-  const auto code_for = [](const return_messages& returned) {
+  const auto code_for = [](const local_return& returned) {
     return code_of(retry_batches(returned, plan_retry(returned, {}), {}, 10'000).error());
   };
   CHECK(code_for(nothing) == errc::message_illegal);
@@ -136,7 +137,7 @@ TEST_CASE("retry_rules: the largest accepted properties fit a transaction and al
   REQUIRE(half);
   auto record = delivered(half_again(check_record(*half).record, INT32_MAX, {INT64_MAX}));
   for (std::int32_t failures = 1; failures <= 17; ++failures) {
-    const return_messages failed{{group}, record, failures, 0, -1};
+    const local_return failed{{{group}, record, failures, 0, -1}};
     auto plan = plan_retry(failed, {});
     if (failures % 2 == 0) plan = {plan.topic, 1, 0, 1'800'000'000'000}; // by a retry policy
     const auto batches = retry_batches(failed, plan, {}, 10'000);

@@ -2,7 +2,8 @@
 
 #include "actors/broker/dispatch/send_quotas.hpp"
 #include "messages/errors.hpp"
-#include "messages/send_user.hpp"
+#include "messages/producing.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace send_quotas_test {
 
@@ -58,18 +59,6 @@ TEST_CASE_FIXTURE(quota_fixture, "send_quotas: each user has a bucket for all to
   CHECK(admitted({"orders", "", 1, 1}) == 100);
   config.user_message_quota.clear();
   CHECK(admitted({"orders", "ann", 1, 1}) == 100);
-}
-
-TEST_CASE("send_user: a client cannot name another user, and a transaction keeps its group") {
-  for (const bool half : {false, true})
-    for (const std::string user : {"", "ann"}) {
-      send_batch batch;
-      batch.half = half;
-      batch.producer_group.value = "%USER%bob";
-      set_user(batch, user);
-      CHECK(std::string{user_of(batch)} == user);
-      CHECK((batch.producer_group.value == "%USER%bob") == half);
-    }
 }
 
 } // namespace send_quotas_test

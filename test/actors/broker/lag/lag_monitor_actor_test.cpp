@@ -2,7 +2,9 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/lag/lag_monitor_actor.hpp"
+#include "actors/broker/protocol/selection_messages.hpp"
 #include "messages/lag_snapshot.hpp"
+#include "messages/storing.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;
@@ -24,7 +26,7 @@ struct monitored {
     const auto delayed = std::make_shared<std::vector<std::function<void()>>>();
     return {[this, self](const find_group_actor&) {
               ++broker_requests;
-              return found_group_actor{caf::actor_cast<publishing_group_handle>(self)};
+              return found_group_actor{caf::actor_cast<consumer_group_handle>(self)};
             },
             [this, self, delayed](const publish_group&) {
               ++publications;
@@ -60,7 +62,7 @@ struct monitored {
 
   monitored() {
     const auto all = system.spawn([this](caf::event_based_actor* self) { return sources(self); });
-    monitor = spawn_lag_monitor(system.system(), {caf::actor_cast<lag_host_handle>(all),
+    monitor = spawn_lag_monitor(system.system(), {caf::actor_cast<local_broker_handle>(all),
                                                   caf::actor_cast<cold_reader_handle>(all),
                                                   {[this](const local_queue&) {
                                                     return queue_bounds{{0}, {queue_end}};

@@ -5,6 +5,10 @@
 
 #include "actors/broker/message_queue/message_queue_actor.hpp"
 #include "messages/codec/java_hash.hpp"
+#include "messages/local_send.hpp"
+#include "messages/queue_bounds.hpp"
+#include "messages/send_receipt.hpp"
+#include "messages/storing.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;
@@ -18,7 +22,7 @@ struct tagged_queue {
   std::int64_t cold_below = 0;
   std::int64_t examined_max = 800;
 
-  std::optional<pulled_messages> read(const pull_messages& pull) const {
+  std::optional<pulled_messages> read(const local_pull& pull) const {
     pulled_messages result;
     result.max = {static_cast<std::int64_t>(tags.size())};
     result.next = pull.from;
@@ -48,21 +52,29 @@ struct fixture {
   test::probe commit_log = system.spawn_probe();
   test::probe cold_reader = system.spawn_probe();
   test::probe consumer = system.spawn_probe();
-  broker_config config;
   message_queue_handle queue =
-    spawn_message_queue(system.system(), config,
+    spawn_message_queue(system.system(), 100,
                         {{{"orders"}, {2}},
-                         [store = store](const pull_messages& pull) { return store->read(pull); },
+                         [store = store](const local_pull& pull) { return store->read(pull); },
                          commit_log.as<commit_log_handle>(),
                          cold_reader.as<cold_reader_handle>(),
                          counters});
 
   fixture() { system.settle(); }
 
-  pull_messages make_pull(std::int64_t from, std::chrono::milliseconds suspend = 15s,
-                          message_filter filter = {}, const std::string& client = "c") {
-    return {{"g"},   {client}, {"orders"},        {2},   {from}, 32,
-            1 << 18, suspend,  std::move(filter), false, {}};
+  local_pull make_pull(std::int64_t from, std::chrono::milliseconds suspend = 15s,
+                       message_filter filter = {}, const std::string& client = "c") {
+    return {{{"g"},
+             {client},
+             {"orders"},
+             {2},
+             {from},
+             32,
+             1 << 18,
+             suspend,
+             std::move(filter),
+             false,
+             {}}};
   }
   auto pull(std::int64_t from, std::chrono::milliseconds suspend = 15s, message_filter filter = {},
             const std::string& client = "c") {
@@ -81,12 +93,12 @@ TEST_CASE_FIXTURE(fixture, "message_queue: asks the commit log to be told, when 
 }
 
 TEST_CASE_FIXTURE(fixture, "message_queue: sends go on to the commit log") {
-  send_batch batch;
+  local_send batch;
   batch.topic = {"orders"};
   system.request_from<send_receipt>(consumer, queue, batch);
-  system.send_from(consumer, queue, send_oneway{batch});
-  CHECK(commit_log.last<send_batch>()->topic == topic_name{"orders"});
-  CHECK(commit_log.last<send_oneway>());
+  system.send_from(consumer, queue, local_oneway{batch});
+  CHECK(commit_log.last<local_send>()->topic == topic_name{"orders"});
+  CHECK(commit_log.last<local_oneway>());
 }
 
 TEST_CASE_FIXTURE(fixture, "message_queue: what is there is answered at once, and counted") {
@@ -220,13 +232,13 @@ TEST_CASE_FIXTURE(fixture, "message_queue: what is on the disk only is the cold 
   append({"a", "b"});
   store->cold_below = 2;
   pull(0);
-  REQUIRE(cold_reader.last<pull_messages>());
-  CHECK(cold_reader.last<pull_messages>()->topic == topic_name{"orders"});
+  REQUIRE(cold_reader.last<local_pull>());
+  CHECK(cold_reader.last<local_pull>()->topic == topic_name{"orders"});
   cold_reader.forget();
   pull(2); // parked; then its message is gone to the disk before it is looked at
   store->cold_below = 3;
   append({"c"});
-  CHECK(cold_reader.last<pull_messages>());
+  CHECK(cold_reader.last<local_pull>());
   system.request_from<queue_bounds>(consumer, queue, get_queue_bounds{{"orders"}, {2}});
   system.request_from<found_offset>(consumer, queue, search_offset{{"orders"}, {2}, 17});
   CHECK(cold_reader.last<get_queue_bounds>());
@@ -252,11 +264,10 @@ TEST_CASE_FIXTURE(fixture, "message_queue: a client that died in its wait costs 
 
 struct busy_fixture : fixture {
   busy_fixture() {
-    config.pull_requests_waiting_max = 1;
     queue =
-      spawn_message_queue(system.system(), config,
+      spawn_message_queue(system.system(), 1,
                           {{{"orders"}, {2}},
-                           [store = store](const pull_messages& pull) { return store->read(pull); },
+                           [store = store](const local_pull& pull) { return store->read(pull); },
                            commit_log.as<commit_log_handle>(),
                            cold_reader.as<cold_reader_handle>(),
                            nullptr});

@@ -26,7 +26,7 @@ namespace {
 
 using texts = std::vector<std::string>;
 
-send_batch make_batch(const texts& bodies, std::string_view tag = {}) {
+local_send make_batch(const texts& bodies, std::string_view tag = {}) {
   byte_block::bytes drafts;
   for (const auto& body : bodies) {
     std::string properties;
@@ -37,7 +37,7 @@ send_batch make_batch(const texts& bodies, std::string_view tag = {}) {
     d.properties = properties;
     encode_draft(drafts, d);
   }
-  send_batch batch;
+  local_send batch;
   batch.topic = {"orders"};
   batch.queue = {2};
   batch.count = static_cast<std::int32_t>(bodies.size());
@@ -45,10 +45,10 @@ send_batch make_batch(const texts& bodies, std::string_view tag = {}) {
   return batch;
 }
 
-pull_messages make_pull(std::int64_t from, std::chrono::milliseconds suspend = 15s,
-                        message_filter filter = {}) {
-  return {{"g"},   {"c"},   {"orders"},        {2},   {from}, 32,
-          1 << 18, suspend, std::move(filter), false, {}};
+local_pull make_pull(std::int64_t from, std::chrono::milliseconds suspend = 15s,
+                     message_filter filter = {}) {
+  return {
+    {{"g"}, {"c"}, {"orders"}, {2}, {from}, 32, 1 << 18, suspend, std::move(filter), false, {}}};
 }
 
 struct broker_part {
@@ -79,9 +79,9 @@ struct broker_part {
   }
   message_queue_handle spawn_queue(wall_time_ms topic_created = 0) {
     return spawn_message_queue(
-      system.system(), {},
+      system.system(), 100,
       {{{"orders"}, {2}},
-       [view = view](const pull_messages& pull) { return view->read_resident(pull); },
+       [view = view](const local_pull& pull) { return view->read_resident(pull); },
        commit_log,
        cold_reader,
        nullptr,
@@ -243,7 +243,7 @@ TEST_CASE("C13 message_queue and store: a queue made anew misses nothing that wa
     broker_part part{seed};
     part.system.settle();
     // Sent through the queue's former actor, and still in the commit log's mailbox.
-    caf::anon_send(part.commit_log, send_oneway{make_batch({"a"})});
+    caf::anon_send(part.commit_log, local_oneway{make_batch({"a"})});
     auto queue = part.spawn_queue();
     auto answer = std::make_shared<std::optional<pulled_messages>>();
     auto ask = [queue, answer](caf::event_based_actor* self) {

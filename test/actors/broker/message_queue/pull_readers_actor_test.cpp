@@ -9,6 +9,7 @@
 #include "actors/broker/message_queue/message_queue_actor.hpp"
 #include "actors/broker/message_queue/pull_readers_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
+#include "messages/storing.hpp"
 #include "support/deterministic_system.hpp"
 
 namespace cafmq::pull_readers_actor_test {
@@ -23,7 +24,7 @@ struct counted_store {
   int copies_by_queue = 0;
   int copies_by_readers = 0;
 
-  std::optional<pulled_messages> read(const pull_messages& pull, int& copies) const {
+  std::optional<pulled_messages> read(const local_pull& pull, int& copies) const {
     pulled_messages result;
     result.next = result.max = max;
     if (pull.from == max) return result;
@@ -45,12 +46,12 @@ struct reader_stage {
   std::shared_ptr<const pull_readers> readers = std::make_shared<const pull_readers>(
     system.system(), std::vector<reader_place>(2),
     pull_reader_parts{
-      [this](const pull_messages& pull) { return store.read(pull, store.copies_by_readers); },
+      [this](const local_pull& pull) { return store.read(pull, store.copies_by_readers); },
       cold_reader.as<cold_reader_handle>(), counters});
   message_queue_handle queue = spawn_message_queue(
-    system.system(), {},
+    system.system(), 100,
     {.queue = {{"orders"}, {0}},
-     .read = [this](const pull_messages& pull) { return store.read(pull, store.copies_by_queue); },
+     .read = [this](const local_pull& pull) { return store.read(pull, store.copies_by_queue); },
      .commit_log = commit_log.as<commit_log_handle>(),
      .cold_reader = cold_reader.as<cold_reader_handle>(),
      .counters = counters,
@@ -60,8 +61,8 @@ struct reader_stage {
   auto pull_from(std::int64_t offset, message_filter filter = {}) {
     return system.request<pulled_messages>(
       queue,
-      pull_messages{
-        {"g"}, {"c"}, {"orders"}, {0}, {offset}, 32, 1 << 18, 15s, std::move(filter), false, {}});
+      local_pull{
+        {{"g"}, {"c"}, {"orders"}, {0}, {offset}, 32, 1 << 18, 15s, std::move(filter), false, {}}});
   }
   void append(std::int64_t count) {
     store.max = store.max + count;
@@ -113,7 +114,7 @@ TEST_CASE_FIXTURE(reader_stage, "pull_readers: what is not in memory goes to the
   store.is_cold = true;
   append(3);
   pull_from(1);
-  CHECK(cold_reader.received<pull_messages>().size() == 1);
+  CHECK(cold_reader.received<local_pull>().size() == 1);
 }
 
 TEST_CASE("pull_readers: a session gets the reader of its own loop") {

@@ -16,9 +16,9 @@ using tickets = std::vector<pull_wait_list::ticket>;
 
 constexpr time_point start{};
 
-pull_messages make_pull(const std::string& client, std::int64_t from = 0,
-                        std::chrono::milliseconds suspend = 15s, const std::string& group = "g") {
-  pull_messages pull;
+local_pull make_pull(const std::string& client, std::int64_t from = 0,
+                     std::chrono::milliseconds suspend = 15s, const std::string& group = "g") {
+  local_pull pull;
   pull.group = {group};
   pull.client = {client};
   pull.topic = {"orders"};

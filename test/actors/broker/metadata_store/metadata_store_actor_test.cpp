@@ -9,6 +9,8 @@
 
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
+#include "messages/admin.hpp"
+#include "messages/send_receipt.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 #include "support/refusals.hpp"
@@ -23,11 +25,11 @@ struct slow_log_state {
   std::vector<caf::typed_response_promise<log_synced>> waiting;
 };
 
-commit_log_handle::behavior_type slow_log(commit_log_handle::stateful_pointer<slow_log_state> self,
-                                          std::function<void(std::size_t)> tell,
-                                          std::shared_ptr<std::optional<errc>> problem) {
-  return {[](const send_batch&) { return send_receipt{}; },
-          [](const send_oneway&) {},
+caf::behavior slow_log(caf::stateful_actor<slow_log_state>* self,
+                       std::function<void(std::size_t)> tell,
+                       std::shared_ptr<std::optional<errc>> problem) {
+  return {[](const local_send&) { return send_receipt{}; },
+          [](const local_oneway&) {},
           [](const watch_queue&) {},
           [](const get_store_status&) { return store_status{}; },
           [=](const remove_queues&) { // stands for: the disk is done
@@ -67,8 +69,9 @@ struct fixture {
   }
   /// From now on there is a log, and it is slow.
   void add_log() {
-    log = system.spawn(
-      slow_log, [this](std::size_t waiting) { syncs_waiting = waiting; }, log_problem);
+    log = test::spawn_partial<commit_log_handle>(
+      system.system(), slow_log, [this](std::size_t waiting) { syncs_waiting = waiting; },
+      log_problem);
     restart(caf::exit_reason::kill);
   }
   void finish_sync() {
@@ -98,7 +101,7 @@ struct fixture {
 
 TEST_CASE_FIXTURE(fixture, "metadata_store: retention gets the same policies until one changes") {
   const auto policies = [&] {
-    const auto source = caf::actor_cast<position_source_handle>(store);
+    const auto source = caf::actor_cast<metadata_store_handle>(store);
     return system.ask<retention_facts>(source, get_consumer_positions{})->topics;
   };
   const auto first = policies();
@@ -118,7 +121,7 @@ TEST_CASE_FIXTURE(fixture, "metadata_store: retention gets the changes made betw
   progress_index seen;
   system.spawn([&](caf::event_based_actor* self) {
     self
-      ->request(caf::actor_cast<position_source_handle>(store), caf::infinite,
+      ->request(caf::actor_cast<metadata_store_handle>(store), caf::infinite,
                 get_consumer_positions{})
       .then([&](const retention_facts& facts) { seen = facts.groups; });
     self->send(store, save_offsets{{"0g"}, {{queue, {1}}}});

@@ -5,9 +5,9 @@
 namespace cafmq::saved_locks_test {
 
 TEST_CASE("O3 saved_locks: they count only in the version of the file that they were written for") {
-  const owners_by_group locking{{{"billing"}, {{{{"orders"}, {0}}, {"a"}, true}}}};
+  const owners_by_group locking{{{"billing"}, {{"billing"}, {{{{"orders"}, {0}}, {"a"}, true}}}}};
   auto all = locking;
-  all[{"audit"}] = {{{{"orders"}, {0}}, {"b"}, false}};
+  all[{"audit"}] = {{"audit"}, {{{{"orders"}, {0}}, {"b"}, false}}};
   offsets_document written;
   written.others = R"({"kept":1})";
   add_saved_locks(written, all);

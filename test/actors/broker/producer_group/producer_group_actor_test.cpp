@@ -1,7 +1,10 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/producer_group/producer_group_actor.hpp"
+#include "actors/broker/protocol/lag_messages.hpp"
+#include "config/broker_config.hpp"
 #include "messages/admin/group_summary.hpp"
+#include "messages/groups.hpp"
 #include "support/deterministic_system.hpp"
 
 using namespace std::chrono_literals;
@@ -11,7 +14,8 @@ namespace {
 
 struct fixture {
   test::deterministic_system system;
-  producer_group_handle group = spawn_producer_group(system.system(), broker_config{}, {"g"});
+  producer_group_handle group =
+    spawn_producer_group(system.system(), producer_group_settings_of(broker_config{}), {"g"});
   test::probe producer = system.spawn_probe();
 
   void join() {
@@ -58,7 +62,7 @@ TEST_CASE("producer_group: members are asked for heartbeats that keep them alive
   test::deterministic_system system;
   broker_config config;
   config.channel_expired_timeout = 3s;
-  auto group = spawn_producer_group(system.system(), config, {"g"});
+  auto group = spawn_producer_group(system.system(), producer_group_settings_of(config), {"g"});
   auto joined = system.ask<group_joined>(group, join_producer_group{{"g"}, {"p"}});
   REQUIRE(joined);
   CHECK(joined->heartbeat > 0ms);

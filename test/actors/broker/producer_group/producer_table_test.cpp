@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/broker/producer_group/producer_table.hpp"
+#include "config/broker_config.hpp"
 #include "messages/errors.hpp"
 
 using namespace std::chrono_literals;
@@ -15,7 +16,7 @@ join_producer_group as(std::string client) { return {{"g"}, {std::move(client)}}
 TEST_CASE("producer_table: a replayed join never keeps the client's own connection out") {
   auto replayed = as("a");
   replayed.is_replayed = true;
-  producer_table table;
+  producer_table table{producer_group_settings_of({})};
   REQUIRE(table.join(replayed, 1, start));
   REQUIRE(table.join(replayed, 2, start));
   CHECK(table.join(as("a"), 1, start)->replaced == 2);
@@ -25,7 +26,7 @@ TEST_CASE("producer_table: a replayed join never keeps the client's own connecti
 }
 
 TEST_CASE("producer_table: members stay while they repeat their joining within 120 s") {
-  producer_table table;
+  producer_table table{producer_group_settings_of({})};
   REQUIRE(table.join(as("a"), 1, start));
   REQUIRE(table.join(as("b"), 2, start));
   REQUIRE(table.join(as("b"), 2, start + 60s));
@@ -41,7 +42,7 @@ TEST_CASE("producer_table: members stay while they repeat their joining within 1
 TEST_CASE("M9 producer_table: the last place is given, one more is refused") {
   broker_config config;
   config.group_members_max = 2;
-  producer_table table{config};
+  producer_table table{producer_group_settings_of(config)};
   CHECK(table.join(as("a"), 1, start));
   CHECK(table.join(as("b"), 1, start));
   CHECK(code_of(table.join(as("c"), 1, start).error()) == errc::system_busy);
@@ -49,7 +50,7 @@ TEST_CASE("M9 producer_table: the last place is given, one more is refused") {
 }
 
 TEST_CASE("producer_table: of two processes with one client id the last to join counts") {
-  producer_table table;
+  producer_table table{producer_group_settings_of({})};
   REQUIRE(table.join(as("a"), 1, start));
   auto second = table.join(as("a"), 2, start);
   REQUIRE(second);

@@ -24,8 +24,8 @@ sync_members led(ids in_sync, std::int32_t quorum = 0) {
   return members;
 }
 
-std::optional<change_replica_set> propose(sync_members& members, sync_members::time_point now,
-                                          const sync_members::policy& wanted = {}) {
+std::optional<change_in_sync> propose(sync_members& members, sync_members::time_point now,
+                                      const sync_members::policy& wanted = {}) {
   auto next = members.next_change(now, wanted);
   if (next) REQUIRE(members.propose());
   return next;
@@ -43,8 +43,8 @@ TEST_CASE("sync_members: a newcomer is waited for before the controllers count o
   members.see({{2}, {"disk 2"}});
   const auto wish = propose(members, start);
   REQUIRE(wish);
-  CHECK(wish->change.in_sync == ids{1, 2});
-  CHECK(wish->change.copy_ids == std::vector<std::string>{"disk 1", "disk 2"});
+  CHECK(wish->in_sync == ids{1, 2});
+  CHECK(wish->copy_ids == std::vector<std::string>{"disk 1", "disk 2"});
   CHECK(members.available() == ids{2});
   CHECK_FALSE(propose(members, start)); // one at a time
   members.settle();
@@ -63,7 +63,7 @@ TEST_CASE("sync_members: one that is lost is waited for until the controllers ha
   CHECK_FALSE(propose(members, start + 1s)); // a reign has just begun
   const auto wish = propose(members, start + 2s);
   REQUIRE(wish);
-  CHECK(wish->change.in_sync == ids{1});
+  CHECK(wish->in_sync == ids{1});
   CHECK(members.available() == ids{2});
   members.settle();
   members.learn(agreed({1}, 3), 0);
@@ -80,7 +80,7 @@ TEST_CASE("sync_members: a change whose answer got lost may count, until a later
   CHECK_FALSE(members.learn(agreed({1}, 1), 0));
   const auto wish = propose(members, start);
   REQUIRE(wish);
-  CHECK(wish->change.in_sync == ids{1});
+  CHECK(wish->in_sync == ids{1});
   CHECK(members.available() == ids{2});
   members.settle();
   CHECK(members.learn(agreed({1}, 2), 0));
@@ -96,7 +96,7 @@ TEST_CASE("sync_members: a member that is back with another disk is told anew") 
   members.see({{2}, {"a new disk"}});
   const auto wish = propose(members, start);
   REQUIRE(wish);
-  CHECK(wish->change.copy_ids[1] == "a new disk");
+  CHECK(wish->copy_ids[1] == "a new disk");
 }
 
 TEST_CASE("sync_members: a member that does not live is dropped at once, and then not waited for") {
@@ -106,7 +106,7 @@ TEST_CASE("sync_members: a member that does not live is dropped at once, and the
   members.miss({2});
   const auto wish = propose(members, start);
   REQUIRE(wish);
-  CHECK(wish->change.in_sync == ids{1, 3});
+  CHECK(wish->in_sync == ids{1, 3});
   CHECK(members.available() == ids{2, 3});
   members.settle();
   members.learn(agreed({1, 3}, 2), 0);
@@ -157,7 +157,7 @@ TEST_CASE("D31 sync_members: slaves stay electable while the master acknowledges
   CHECK_FALSE(propose(members, start + 2s, with_due_timers)); // 3 may be about to take over
   members.miss({2, 3});
   CHECK_FALSE(propose(members, start + 2s, two_of_three));
-  CHECK(propose(members, start + 2s, with_due_timers)->change.in_sync == ids{1});
+  CHECK(propose(members, start + 2s, with_due_timers)->in_sync == ids{1});
 }
 
 TEST_CASE("D31 sync_members: a new master does not wait for a slave that another can replace") {
@@ -166,7 +166,7 @@ TEST_CASE("D31 sync_members: a new master does not wait for a slave that another
   members.see({{3}, {"disk 3"}});
   const auto wish = propose(members, start, two_of_three);
   REQUIRE(wish);
-  CHECK(wish->change.in_sync == ids{1, 3});
+  CHECK(wish->in_sync == ids{1, 3});
 }
 
 TEST_CASE("sync_members: a member without a store id fails an assertion before it is proposed") {

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "actors/broker/shared/progress_index.hpp"
+#include "messages/group_progress.hpp"
 
 namespace cafmq::progress_index_test {
 

@@ -5,6 +5,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::request_checks_test {
 namespace {

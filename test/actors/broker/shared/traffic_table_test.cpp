@@ -14,7 +14,7 @@ struct fixture {
   std::shared_ptr<topic_meter> orders = counters.topics.of({"orders"});
 
   void pull(const group_name& group, std::int32_t count) {
-    pull_messages pull;
+    local_pull pull;
     pull.group = group;
     pulled_messages found;
     found.count = count;
@@ -89,7 +89,7 @@ TEST_CASE("duration_meter: a limit belongs to the class below it") {
 }
 
 TEST_CASE_FIXTURE(fixture, "traffic_table: a group has also got past what its filter leaves out") {
-  pull_messages request;
+  local_pull request;
   request.group = {"mail"};
   request.queue = {2};
   pulled_messages nothing;

@@ -82,7 +82,7 @@ TEST_CASE(
 
 TEST_CASE("D17: a one-way send is stored and answers nothing") {
   log_stage s{flush_disk_type::async_flush};
-  s.system.send(s.log, send_oneway{batch_of("orders", 0, {"x"})});
+  s.system.send(s.log, local_oneway{batch_of("orders", 0, {"x"})});
   CHECK(s.stored() == 1);
 }
 
@@ -211,8 +211,8 @@ TEST_CASE("commit_log: the disk is not probed into an open burst that has been w
     caf::anon_send(somebody.as(), test::errand{[log](caf::event_based_actor* self) {
                      self->send(log, flush_store{});
                    }});
-    caf::anon_send(log, send_oneway{batch_of("orders", 0, numbered(1, 25))});
-    caf::anon_send(log, send_oneway{batch_of("orders", 0, numbered(25, 49))});
+    caf::anon_send(log, local_oneway{batch_of("orders", 0, numbered(1, 25))});
+    caf::anon_send(log, local_oneway{batch_of("orders", 0, numbered(25, 49))});
   };
   s.system.advance(s.config.flush_commit_log_thorough_interval);
   s.directory.now = {};
@@ -243,7 +243,7 @@ TEST_CASE("commit_log: a store that refuses says so once, whatever is sent meanw
   s.directory.now.bytes_left = 3;
   for (int i = 0; i < 5; ++i) {
     CHECK_FALSE(s.send(batch_of("orders", 0, {"refused"})));
-    s.system.send(s.log, send_oneway{batch_of("orders", 0, {"refused"})});
+    s.system.send(s.log, local_oneway{batch_of("orders", 0, {"refused"})});
   }
   CHECK(lines.count("sends-refused") == 1);
   CHECK(lines.count("store-refuses") == 1);

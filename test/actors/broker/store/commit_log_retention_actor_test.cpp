@@ -40,7 +40,7 @@ TEST_CASE("commit_log: a new master stores sends while it finds the starts of ma
     }};
   });
   const auto log = caf::actor_cast<caf::actor>(s.log);
-  s.system.send(log, use_position_source{caf::actor_cast<position_source_handle>(source)});
+  s.system.send(log, use_position_source{caf::actor_cast<metadata_store_handle>(source)});
   const auto moved = [&] {
     return std::ranges::count_if(policies.retentions, [&](const auto& one) {
       return s.view->bounds({one.first, {0}}).min.value == 1;

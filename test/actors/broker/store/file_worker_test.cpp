@@ -40,7 +40,7 @@ TEST_CASE_FIXTURE(stage, "file worker: the next segment is made when this one is
   CHECK(segment_files() == 2);
   tasks.clear();
   REQUIRE(store->close());
-  CHECK(segment_files() == 1); // an earlier release would not expect it
+  CHECK(segment_files() == 1);
 }
 
 TEST_CASE("file worker: whenever it runs, and whenever the process dies, no message is lost") {

@@ -18,7 +18,7 @@ struct keyed_stage : retention_stage {
   }
   template <class Visit>
   void each(Visit visit) {
-    const pull_messages request{{}, {}, {"prices"}, {0}, {0}, 32, 100'000, {}, {}};
+    const local_pull request{{{}, {}, {"prices"}, {0}, {0}, 32, 100'000, {}, {}}};
     for_each_record(store->view()->read(request).value().records.span(), visit);
   }
   /// Returns how many it has stored.
@@ -26,7 +26,7 @@ struct keyed_stage : retention_stage {
     byte_block::bytes drafts;
     source.each(
       [&](const record_view& one) { REQUIRE(append_key_copy(drafts, one, origin_of(one))); });
-    auto copies = key_copies_for({{"prices"}, {0}});
+    local_send copies{key_copies_for({{"prices"}, {0}})};
     copies.drafts = byte_block{std::move(drafts)};
     const auto before = all("prices").size();
     const auto fresh = without_outdated_copies(*store->contents(), copies).value().batch;

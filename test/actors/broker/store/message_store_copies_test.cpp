@@ -199,7 +199,7 @@ TEST_CASE(
   stage master;
   master.store->hold_back(true);
   master.send(batch_of("orders", 0, numbered(0, 3)));
-  pull_messages pull;
+  local_pull pull;
   pull.topic = {"orders"};
   pull.count_max = 10;
   pull.from = {2};
@@ -256,7 +256,7 @@ TEST_CASE("M6: consumers of old messages are sent to the slave, those of new one
   master.store->send_old_reads_to(1, 5000);
   for (int i = 0; i < 100; ++i)
     master.send(batch_of("orders", 0, numbered(i, i + 1)));
-  pull_messages pull;
+  local_pull pull;
   pull.topic = {"orders"};
   pull.count_max = 1;
   CHECK(master.store->view()->read(pull)->suggested_member == 1);

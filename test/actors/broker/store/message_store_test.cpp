@@ -154,7 +154,7 @@ TEST_CASE_FIXTURE(fixture,
   auto bounds = store->view()->bounds({{"orders"}, {0}});
   CHECK(bounds.max == max);
   CHECK(bounds.min.value > 0);
-  pull_messages pull;
+  local_pull pull;
   pull.topic = {"orders"};
   auto refused = store->view()->read(pull);
   REQUIRE(refused);
@@ -178,7 +178,7 @@ TEST_CASE_FIXTURE(fixture, "message_store: a message larger than a pull may brin
   send(batch_of("orders", 0, {"small"}));
   send(batch_of("orders", 0, {std::string(1'000, 'x')}));
   send(batch_of("orders", 0, {"small"}));
-  pull_messages pull;
+  local_pull pull;
   pull.topic = {"orders"};
   pull.queue = {0};
   pull.bytes_max = 1'000;

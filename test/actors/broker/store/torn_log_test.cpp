@@ -57,7 +57,7 @@ void store_batch(message_store& store, const local_queue& queue, int count,
     d.properties = properties;
     encode_draft(drafts, d);
   }
-  send_batch batch;
+  local_send batch;
   batch.topic = queue.topic;
   batch.queue = queue.id;
   batch.count = count;
@@ -161,7 +161,7 @@ std::vector<placed_record> records_of(const disk_image& image) {
 /// The messages that a store shows, queue by queue.
 std::vector<std::string> bodies_of(const store_view& view, const local_queue& queue) {
   std::vector<std::string> bodies;
-  pull_messages pull;
+  local_pull pull;
   pull.topic = queue.topic;
   pull.queue = queue.id;
   for (;;) {
@@ -227,7 +227,7 @@ void check_hides(store_directory& disk, const std::vector<placed_record>& record
       CHECK(bodies_of(*store->view(), queue) == expected);
       CHECK(store->view()->bounds(queue).max == end);
     }
-    pull_messages pull;
+    local_pull pull;
     pull.topic = records[hidden].queue.topic;
     pull.queue = records[hidden].queue.id;
     pull.from = records[hidden].offset;

@@ -9,6 +9,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/handles/groups.hpp"
+#include "messages/topic.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/fake_broker.hpp"
 

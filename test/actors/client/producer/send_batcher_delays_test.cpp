@@ -45,31 +45,6 @@ TEST_CASE_FIXTURE(delays_fixture, "send_batcher: delayed sends of one class shar
   CHECK(store_all() == texts{"ab", "c", "de", "f", "g", "hi"});
 }
 
-TEST_CASE_FIXTURE(delays_fixture, "send_batcher: a broker that refuses delayed batches gets single "
-                                  "sends, in order, until it is replaced") {
-  send_delayed("a", property::delay, "3");
-  send_delayed("b", property::delay, "3");
-  send_delayed("c", property::delay, "4");
-  send_delayed("d", property::delay, "4");
-  send_delayed("e", property::delay, "5");
-  const auto refused = sends.take_batches();
-  REQUIRE(refused.size() == 2);
-  for (const auto& request : refused)
-    sends.failed(request.number, make_error(errc::not_supported), now);
-  send_delayed("f", property::delay, "5");
-  CHECK(store_all() == texts{"a", "b", "c", "d", "e", "f"});
-  REQUIRE(ends.size() == 6);
-  for (const auto& end : ends)
-    CHECK(end.code == errc::none);
-
-  auto upgraded = view_of({"a"}, {}, 1);
-  upgraded.brokers[{"a"}] = link("upgraded");
-  sends.show(upgraded, now);
-  send_delayed("g", property::delay, "4");
-  send_delayed("h", property::delay, "4");
-  CHECK(store_all() == texts{"gh"});
-}
-
 TEST_CASE_FIXTURE(delays_fixture, "send_batcher: a single delayed send that is not supported "
                                   "fails") {
   send_delayed("a", property::delay, "3");

@@ -1,4 +1,5 @@
 #include "batching_fixture.hpp"
+#include "messages/topic.hpp"
 
 namespace send_batcher_endings_test {
 

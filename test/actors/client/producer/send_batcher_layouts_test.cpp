@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "batching_fixture.hpp"
+#include "messages/topic.hpp"
 
 namespace cafmq::test::send_batcher_layouts_test {
 

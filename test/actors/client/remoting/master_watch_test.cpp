@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/client/remoting/master_watch.hpp"
+#include "messages/topic.hpp"
 
 namespace master_watch_test {
 

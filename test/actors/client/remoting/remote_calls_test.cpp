@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
 
 #include "actors/client/remoting/remote_calls.hpp"
+#include "messages/admin/cluster_info.hpp"
+#include "messages/choosing_members.hpp"
 #include "messages/remoting/signature.hpp"
 
 using namespace cafmq;

@@ -59,7 +59,7 @@ TEST_CASE("remote_requests: our gateway reads what our client sends") {
     const sent_call sent{call_of(batch)};
     const auto read = gateway::read_send(sent.command, {}, keys, 1);
     REQUIRE(read);
-    const auto& letter = std::get<send_batch>(read->letter);
+    const auto& letter = std::get<local_send>(read->letter);
     CHECK(letter.topic == batch.topic);
     CHECK(letter.queue == batch.queue);
     CHECK(letter.count == batch.count);
@@ -69,7 +69,7 @@ TEST_CASE("remote_requests: our gateway reads what our client sends") {
   auto half = batch_of({"one"});
   half.half = true;
   const sent_call sent{call_of(half)};
-  CHECK(std::get<send_batch>(gateway::read_send(sent.command, {}, keys, 1)->letter).half);
+  CHECK(std::get<local_send>(gateway::read_send(sent.command, {}, keys, 1)->letter).half);
 }
 
 TEST_CASE("remote_requests: a pull with its filter") {

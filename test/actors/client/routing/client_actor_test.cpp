@@ -12,7 +12,9 @@
 #include "messages/admin/route_changes.hpp"
 #include "messages/admin/topic_overview.hpp"
 #include "messages/client_events.hpp"
+#include "messages/name_server.hpp"
 #include "support/deterministic_system.hpp"
+#include "support/refusals.hpp"
 
 namespace client_actor_test {
 
@@ -65,7 +67,7 @@ connector_handle::behavior_type fake_connector(connector_handle::pointer self, n
   };
 }
 
-name_server_handle::behavior_type fake_name_server(name_server_handle::pointer, network_ptr net) {
+caf::behavior fake_name_server(caf::event_based_actor*, network_ptr net) {
   return {
     [](const register_broker&) { return broker_registered{}; },
     [](const unregister_broker&) {},
@@ -92,7 +94,8 @@ struct fixture {
 
   explicit fixture(std::vector<std::string> reachable = {"n1:1", "n2:1"}) {
     for (const auto& address : reachable)
-      net->name_servers[address] = system.spawn(fake_name_server, net);
+      net->name_servers[address] =
+        test::spawn_partial<name_server_handle>(system.system(), fake_name_server, net);
     net->brokers["b:1"] = broker.as<broker_handle>();
     net->routes["orders"] = {{"orders"},
                              {{{"broker-a"}, 2, 2, permission::read_write}},
@@ -190,7 +193,8 @@ TEST_CASE("client: who watches a topic when no name server answers learns it at 
   auto view = f.watcher.last<topic_view>();
   REQUIRE(view);
   CHECK(view->problem == static_cast<std::uint8_t>(errc::no_name_server));
-  f.net->name_servers["n1:1"] = f.system.spawn(fake_name_server, f.net);
+  f.net->name_servers["n1:1"] =
+    test::spawn_partial<name_server_handle>(f.system.system(), fake_name_server, f.net);
   f.system.advance(2s);
   CHECK(f.watcher.last<topic_view>()->problem == 0);
   CHECK(f.watcher.last<topic_view>()->write_queues.size() == 2);

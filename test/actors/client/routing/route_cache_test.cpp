@@ -2,6 +2,7 @@
 #include <set>
 
 #include "actors/client/routing/route_cache.hpp"
+#include "messages/topic.hpp"
 
 namespace route_cache_test {
 

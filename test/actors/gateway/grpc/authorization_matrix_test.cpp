@@ -9,6 +9,7 @@
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/security/shared_rules.hpp"
 #include "messages/admin/open_transactions.hpp"
+#include "messages/admin/users.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/codec/base64.hpp"
 
@@ -63,7 +64,7 @@ struct cluster_with_users : grpc_cluster {
   int fetches = 0;
   gateway::shared_rules shared;
   caf::actor front = in_front_of(
-    system, caf::actor_cast<caf::actor>(broker("a")), {[this](const access_request& wanted) {
+    system, caf::actor_cast<caf::actor>(broker("a")), {[this](const get_access_rules& wanted) {
       ++fetches;
       return gateway::share_rules(wanted, std::make_shared<access_list>(rules), shared);
     }});
@@ -72,7 +73,7 @@ struct cluster_with_users : grpc_cluster {
                 {[this](const find_registered_broker&) {
                   return responsible_brokers{{caf::actor_cast<broker_handle>(front)}};
                 }});
-  grpc_client client{*this, caf::actor_cast<name_server_handle>(names)};
+  grpc_client client{*this, caf::actor_cast<local_name_server_handle>(names)};
 };
 
 struct row {

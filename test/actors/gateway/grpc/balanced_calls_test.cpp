@@ -15,7 +15,9 @@ namespace {
 
 /// As behind nginx: each call has a connection of its own.
 struct stage : grpc_cluster {
-  grpc_client& connect() { return connections.emplace_back(*this, name_server_handle{}, "", port); }
+  grpc_client& connect() {
+    return connections.emplace_back(*this, local_name_server_handle{}, "", port);
+  }
 
   template <class Call>
   auto once(Call call) {

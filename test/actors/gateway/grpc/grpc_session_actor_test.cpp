@@ -8,6 +8,9 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/local_group_update.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace grpc_session_actor_test {
 
@@ -21,7 +24,7 @@ struct stage : grpc_cluster {
   using grpc_cluster::grpc_cluster;
 
   void set_group(bool is_orderly, std::int32_t retries) {
-    update_group change{{"billing"}};
+    local_group_update change{{{"billing"}}};
     change.settings.emplace().consume_orderly = is_orderly;
     change.settings->retry_times_max = retries;
     ask<group_updated>(change);

@@ -129,7 +129,7 @@ class grpc_client {
 public:
   using request = google::protobuf::MessageLite;
 
-  explicit grpc_client(grpc_cluster& cluster, name_server_handle names = {},
+  explicit grpc_client(grpc_cluster& cluster, local_name_server_handle names = {},
                        std::string refusal = {},
                        const std::shared_ptr<gateway::grpc::client_directory>& port = nullptr)
       : system_(cluster.system), session_(cluster.inside("names", [&] {

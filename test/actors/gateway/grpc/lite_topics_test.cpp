@@ -5,10 +5,10 @@
 #include "actors/gateway/grpc/grpc_stage.hpp"
 #include "actors/gateway/grpc/lite_translation.hpp"
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/group_configuration.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/admin/promotion.hpp"
+#include "messages/groups.hpp"
 
 namespace lite_topics_test {
 
@@ -58,10 +58,10 @@ struct lite_cluster : grpc_cluster {
     other.headers["x-mq-client-id"] = "other";
   }
 
-  void set(const std::string& attribute, const std::string& value, std::int32_t retries = -1) {
-    const configure_group change{{"billing"}, retries, -1, -1, {{attribute, value}}};
-    REQUIRE(
-      system.await<group_updated>(caf::actor_cast<operations_handle>(broker("a")), change, 5s));
+  void set(const std::string& attribute, const std::optional<std::string>& value,
+           std::int32_t retries = -1) {
+    const update_group change{{"billing"}, retries, -1, -1, {{attribute, value}}};
+    REQUIRE(system.await<group_updated>(caf::actor_cast<broker_handle>(broker("a")), change, 5s));
   }
 
   /// The first letter of each body is its lite topic.
@@ -231,7 +231,7 @@ TEST_CASE_FIXTURE(lite_cluster, "lite topics: types, groups and limits are check
   CHECK(drain(client).empty());
   start_as(other, pb::SIMPLE_CONSUMER);
   CHECK(other.code_of("ReceiveMessage", receive_of("chats")) == 40'000);
-  set(lite_parent_attribute, "");
+  set(lite_parent_attribute, std::nullopt);
   CHECK(drain(other) == "a1");
 }
 

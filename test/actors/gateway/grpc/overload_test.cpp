@@ -132,7 +132,7 @@ TEST_CASE("overload: the log drops a send after its deadline, unless it is repea
 }
 
 TEST_CASE("overload: without a deadline, the timeout counts from the broker's receipt") {
-  send_batch batch;
+  local_send batch;
   CHECK_FALSE(check_deadline(batch, batch.taken + 9s, 3s)); // the broker's own
   batch.taken += 1s;
   CHECK_FALSE(check_deadline(batch, batch.taken + 3s, 3s));

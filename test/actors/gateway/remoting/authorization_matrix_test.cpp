@@ -16,10 +16,11 @@
 #include "messages/remoting/access_bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/signature.hpp"
-#include "messages/request_rows.hpp"
-#include "messages/server_messages.hpp"
+#include "messages/requests/request_rows.hpp"
 #include "messages/sites.hpp"
-#include "messages/super_user_requests.hpp"
+#include "messages/wire/all_messages.hpp"
+#include "messages/wire/message_registry.hpp"
+#include "messages/wire/protocol_version.hpp"
 #include "support/virtual_cluster.hpp"
 
 namespace authorization_matrix_test {
@@ -117,7 +118,8 @@ template <class Request>
 row native(const Request& request, permissions needs) {
   return {30'001,
           std::move(needs),
-          {{"type", std::string{remoting::native_type<Request>}}},
+          {{"type", std::string{remoting::native_type<Request>}},
+           {"protocol", std::to_string(protocol_version)}},
           remoting::encode_native(request)};
 }
 
@@ -151,9 +153,6 @@ row row_of(const return_messages&) {
 row row_of(const end_transactions& x) { return native(x, {}); }
 row row_of(const recall_message&) {
   return native(recall_message{"later"}, {on_topic(may_publish)});
-}
-row row_of(const recall_in_topic&) {
-  return native(recall_in_topic{"later", wages}, {on_topic(may_publish)});
 }
 row row_of(const list_scheduled&) { return native(list_scheduled{wages}, {on_topic(may_get)}); }
 row row_of(const view_message&) {
@@ -190,20 +189,21 @@ row row_of(const Request& x) {
 row row_of(const access_request&) {
   return native(access_request{3'005}, {on_cluster(may_update)});
 }
-row row_of(const configure_group&) {
+row lane_row() {
   return native(
-    configure_group{.group = {"canary"}, .attributes = {{lane_parent_attribute, pay.value}}},
+    update_group{.group = {"canary"}, .attributes = {{lane_parent_attribute, pay.value}}},
     {on_group(may_update), {"Group:canary", may_update}});
 }
 
 std::vector<row> native_rows() {
-  std::vector<row> rows;
+  std::vector<row> rows{lane_row(),
+                        native(recall_message{"later", wages}, {on_topic(may_publish)})};
   for (const auto& one : request_rows())
     gateway::serve_native_operation<request_receiver::broker>(
       all_requests{}, one.name, [&](auto kind) {
         using request = typename decltype(kind)::type;
         rows.push_back(row_of(request{}));
-        rows.back().is_for_super_users = needs_super_user<request>;
+        rows.back().is_for_super_users = request_traits<request>::needs_super_user;
       });
   return rows;
 }
@@ -375,7 +375,7 @@ TEST_CASE("authorization: each request of a name server, from each kind of clien
 
 TEST_CASE("authorization: a name server changes nothing that no broker has checked") {
   name_server_with_users stage{{}};
-  stage.replicas.at(1).is_outdated = true;
+  stage.replicas.at(1).fails = true;
   CHECK(stage.client.call("super", {205, {}}).code == 16);
 }
 
@@ -420,11 +420,16 @@ TEST_CASE("authorization: a native request reaches neither replication nor unrea
   broker_with_users stage{users_for({on_topic(may_subscribe)})};
   auto& client = stage.client;
   CHECK(client.call("super", native(copy_metadata{}, {})).code == 3);
-  for (const auto& one : request_rows())
-    if (one.senders == request_senders::nodes)
-      CHECK(client.call("super", {30'001, {}, {{"type", std::string{one.name}}}}).code == 3);
-  CHECK(client.call("super", native(access_request{30'101}, {})).remark
-        == "only brokers may send this request");
+  for (const auto& [name, with] : wire::all_structs())
+    if (find_request_row(name) == nullptr)
+      CHECK(client
+              .call("super",
+                    {30'001,
+                     {},
+                     {{"type", std::string{name}}, {"protocol", std::to_string(protocol_version)}}})
+              .code
+            == 3);
+  CHECK(client.call("super", native(access_request{30'101}, {})).code != 0);
   const auto found_by = [&](const char* user) {
     const auto body = client.call(user, native(query_messages{{}, "later"}, {})).body;
     return remoting::decode_native<found_messages>(body)->count;

@@ -20,9 +20,9 @@ struct session_stage : broker_stage {
   session_stage() {
     start_broker();
     REQUIRE(create(topic("orders")));
-    serve_by(broker);
+    serve_by(host);
   }
-  void serve_by(const broker_handle& by) {
+  void serve_by(const gateway_host_handle& by) {
     session = gateway::spawn_broker_session(
       system.system(), {.client = client.as<gateway::client_connection>(),
                         .broker = by,
@@ -115,12 +115,12 @@ TEST_CASE_FIXTURE(session_stage, "broker_session: sends that come together are s
   CHECK(seen->stored[0].count == 2);
 
   const auto strict = system.spawn([](caf::event_based_actor*) -> caf::behavior {
-    return {[](const send_batch& batch) -> caf::result<send_receipt> {
+    return {[](const local_send& batch) -> caf::result<send_receipt> {
       if (batch.drafts.view().find("two") == std::string_view::npos) return send_receipt{};
       return make_error(errc::message_illegal, "one of them is bad");
     }};
   });
-  serve_by(caf::actor_cast<broker_handle>(strict));
+  serve_by(caf::actor_cast<gateway_host_handle>(strict));
   CHECK(codes_of(ask(both)) == std::vector<std::int32_t>{0, 13});
 }
 
@@ -155,7 +155,7 @@ TEST_CASE_FIXTURE(session_stage, "broker_session: a broker that cannot tell a gr
       return make_error(errc::system_busy, "the group is being loaded");
     }};
   });
-  serve_by(caf::actor_cast<broker_handle>(busy));
+  serve_by(caf::actor_cast<gateway_host_handle>(busy));
   CHECK(code(ask(14, offset)) == response_code::system_busy);
 }
 

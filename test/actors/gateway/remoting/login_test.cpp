@@ -28,14 +28,14 @@ struct stage : test::access_replicas {
 
   void connect(client_transport transport) {
     const auto broker = system.spawn([this]() -> caf::behavior {
-      return {[this](const send_batch& one) {
+      return {[this](const local_send& one) {
         stored.emplace_back(one.drafts.view());
         return send_receipt{send_status::send_ok, {}, {1000}};
       }};
     });
     session = gateway::spawn_broker_session(system.system(),
                                             {.client = socket.as<gateway::client_connection>(),
-                                             .broker = caf::actor_cast<broker_handle>(broker),
+                                             .broker = caf::actor_cast<gateway_host_handle>(broker),
                                              .facts = {"shop", "broker-a", 0x7F000001, 10911, 1, 2},
                                              .clock = [] { return wall_time_ms{1'000}; },
                                              .keys = {1, 2, 3, 4},
@@ -70,7 +70,7 @@ struct stage : test::access_replicas {
 
   bool was_signed() { return reader.read(sent.back())->find(remoting::signature_field) != nullptr; }
 
-  send_batch batch = test::batch_of("orders", 0, {"one", "a second", ""});
+  local_send batch = test::batch_of("orders", 0, {"one", "a second", ""});
   test::probe socket = system.spawn_probe();
   gateway::client_session session;
   std::optional<remote::remote_calls> calls;
@@ -145,7 +145,7 @@ TEST_CASE("login: a damaged batch of records is refused, or read as whole record
     const auto read = gateway::read_send(*reader.read(frame), {"shop", "broker-a"}, keys, 1'000);
     if (read)
       REQUIRE(
-        validate_drafts(read->drafts, "orders", std::get<send_batch>(read->letter).count, {}));
+        validate_drafts(read->drafts, "orders", std::get<local_send>(read->letter).count, {}));
     refused += read ? 0 : 1;
   }
   CHECK((refused > 400 && refused < 1'600));

@@ -5,6 +5,7 @@
 #include "actors/gateway/remoting/membership_ledger.hpp"
 #include "actors/gateway/remoting/request_limits.hpp"
 #include "messages/remoting/frame.hpp"
+#include "messages/remoting/native_request.hpp"
 
 namespace request_limits_test {
 
@@ -47,6 +48,15 @@ TEST_CASE("request_limits: JSON is counted before it is parsed, outside of its s
   CHECK(refusal_of(frame_of(request_code::heart_beat, {}, many)).ends_with("the limit is 65536"));
   CHECK(refusal_of(frame_of(request_code::heart_beat, {}, R"("\")" + many)).empty());
   CHECK(refusal_of(frame_of(request_code::send_message, {}, many)).empty());
+}
+
+TEST_CASE("request_limits: of the native requests, only returned messages may be large") {
+  const std::string body(5 << 20, 'x');
+  const auto refusal_for = [&](std::string_view type) {
+    return refusal_of(frame_of(request_code::native_request, remoting::native_fields(type), body));
+  };
+  CHECK(refusal_for("return_messages").empty());
+  CHECK_FALSE(refusal_for("update_topic").empty());
 }
 
 TEST_CASE("request_limits: a request cannot pass as a send by having two codes") {

@@ -45,7 +45,7 @@ std::string packed(std::string_view body, std::string_view properties) {
 TEST_CASE("send_translation: a message keeps what its client gave it") {
   const auto sent = read(send("T", "KEYS\x01k\x02UNIQ_KEY\x01u1\x02POP_CK\x01old"));
   REQUIRE(sent);
-  const auto& batch = std::get<send_batch>(sent->letter);
+  const auto& batch = std::get<local_send>(sent->letter);
   CHECK(batch.queue == queue_id{2});
   CHECK(batch.count == 1);
   const auto found = check_record(sent->drafts);
@@ -79,7 +79,7 @@ TEST_CASE("send_translation: a request says where its answer goes, and each mess
 }
 
 TEST_CASE("send_translation: halves and messages for a retry topic take other ways") {
-  CHECK(std::get<send_batch>(read(send("T", "TRAN_MSG\x01true\x02"))->letter).half);
+  CHECK(std::get<local_send>(read(send("T", "TRAN_MSG\x01true\x02"))->letter).half);
   auto again = send("%RETRY%g", "DELAY\x01"
                                 "4\x02RETRY_TOPIC\x01T\x02");
   again.fields.emplace_back("j", "2");
@@ -129,7 +129,7 @@ TEST_CASE("send_translation: a batch is taken apart, and one that contradicts it
   request.body = items;
   const auto sent = read(request);
   REQUIRE(sent);
-  CHECK(std::get<send_batch>(sent->letter).count == 2);
+  CHECK(std::get<local_send>(sent->letter).count == 2);
   const auto ids = answer_of({}, sent->sent, facts).fields[0].second;
   CHECK(ids.size() == 65);
   CHECK(ids[32] == ',');
@@ -169,7 +169,7 @@ TEST_CASE("send_translation: delayed sends may be stored together, but not sent 
     const auto single = read(send("T", properties));
     REQUIRE(single);
     CHECK(single->is_plain);
-    CHECK(std::get<send_batch>(single->letter).delay == (properties == level ? 3 : timer_class));
+    CHECK(std::get<local_send>(single->letter).delay == (properties == level ? 3 : timer_class));
     CHECK(single->sent.recall_handle.empty() == (properties == level));
     auto batch = send("T", "");
     batch.fields.emplace_back("m", "true");

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "messages/replication_status.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/cluster_report.hpp"
 
@@ -46,19 +47,12 @@ std::string all_problems(const cluster_report& report) {
 
 } // namespace
 
-TEST_CASE("cluster report: a replica of an earlier release is named") {
-  auto earlier = member(1, broker_duty::following);
-  earlier.status->version = "1.0.0";
-  CHECK(holds(replication_drawing({{member(0, broker_duty::leading), earlier}, {}}, now),
-              "metadata copied beside the log until replica 1 is upgraded"));
-}
-
 TEST_CASE("cluster report: slaves stand below their master, with how far behind they are") {
   const cluster_report report{{member(2, broker_duty::following, 3 << 20),
                                member(0, broker_duty::leading), member(1, broker_duty::following)},
                               {}};
   CHECK(replication_drawing(report, now)
-        == "broker-a  master 0    127.0.0.1:10910  accepting messages  metadata in the log\n"
+        == "broker-a  master 0    127.0.0.1:10910  accepting messages\n"
            "          ├─ slave 1  127.0.0.1:10911  in sync\n"
            "          └─ slave 2  127.0.0.1:10912  3.0 MiB behind\n");
   CHECK(is_well(report));
@@ -155,7 +149,7 @@ TEST_CASE("cluster report: what the controllers know and nobody runs is stopped"
     {controlled(member(1, broker_duty::leading))}, {}, {leading_controller({1, 2})}};
   report.replicas = {
     {report.controllers[0].status->reigns[0],
-     {{1, "127.0.0.1:10911", true, true, replica_fault::slow_disk}, {3, "127.0.0.1:10913"}}}};
+     {{1, "127.0.0.1:10911", true, replica_fault::slow_disk}, {3, "127.0.0.1:10913"}}}};
   CHECK(holds(all_problems(report), "replica 1 of broker broker-a at 127.0.0.1:10911 is slow"));
   CHECK(holds(all_problems(report), "replica 2 of broker broker-a is stopped"));
   CHECK(holds(replication_drawing(report, now), "└─ slave 3    127.0.0.1:10913  stopped"));

@@ -12,7 +12,7 @@ TEST_CASE("master_spread: masters on one machine are a note while a switchover w
     broker_replicas broker{{{name}, 1, 1, "", {1, 2}}, {}};
     for (const std::int64_t id : {1, 2}) {
       const auto address = "mq" + std::to_string(id) + (name == "a" ? ":1" : ":2");
-      broker.replicas.push_back({id, address, true, true});
+      broker.replicas.push_back({id, address, true});
       broker_status status;
       status.replication.member = id;
       cluster.brokers.push_back({{{}, {name}, id, address}, status});

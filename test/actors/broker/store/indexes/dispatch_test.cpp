@@ -21,7 +21,7 @@ std::string properties_of(const property_map& properties) {
 }
 
 /// One message with these properties, as a producer sends it.
-send_batch batch_with(const property_map& properties) {
+local_send batch_with(const property_map& properties) {
   const auto block = properties_of(properties);
   draft d;
   d.topic = "orders";

@@ -15,7 +15,7 @@ using namespace cafmq;
 namespace {
 
 /// Messages with these unique keys, as a client sends them again.
-send_batch repeated_batch(int queue, const std::vector<std::string>& unique_keys,
+local_send repeated_batch(int queue, const std::vector<std::string>& unique_keys,
                           std::string_view topic = "orders") {
   byte_block::bytes drafts;
   for (const auto& key : unique_keys) {
@@ -29,7 +29,7 @@ send_batch repeated_batch(int queue, const std::vector<std::string>& unique_keys
     d.properties = properties;
     encode_draft(drafts, d);
   }
-  send_batch batch;
+  local_send batch;
   batch.topic.value = topic;
   batch.queue = {queue};
   batch.count = static_cast<std::int32_t>(unique_keys.size());
@@ -50,7 +50,7 @@ TEST_CASE("D13: a batch that an earlier attempt has stored is found, and nothing
     const auto many = s.send(repeated_batch(0, {"b", "c", "d"}));
     for (int i = 0; i < 100; ++i)
       s.send(repeated_batch(i % 2, {"later " + std::to_string(i)}));
-    const auto check_found = [&](const send_receipt& stored, const send_batch& again) {
+    const auto check_found = [&](const send_receipt& stored, const local_send& again) {
       const auto found = s.store->find_earlier(again);
       REQUIRE(found);
       CHECK(found->receipt.first_offset == stored.first_offset);

@@ -18,7 +18,7 @@ constexpr const char* lamp = "%LMQ%home%lamp%";
 constexpr const char* any_room = "%LMQ%home%+%";
 
 /// Each body is its message's tag, too.
-send_batch naming(const std::string& names, const texts& bodies, bool reserves = false) {
+local_send naming(const std::string& names, const texts& bodies, bool reserves = false) {
   auto batch = test::batch_of("home", 3, bodies);
   byte_block::bytes drafts;
   for (const auto& body : bodies) {
@@ -40,7 +40,7 @@ struct light_store : test::store_stage<test::faulty_directory> {
   queue_bounds bounds(const std::string& name) { return store->view()->bounds({{name}, {0}}); }
   caf::expected<pulled_messages> pull(const std::string& name, std::int64_t from,
                                       const property_filter* condition = nullptr) {
-    pull_messages request;
+    local_pull request;
     request.topic = {name};
     request.from = {from};
     return store->view()->read(request, condition);

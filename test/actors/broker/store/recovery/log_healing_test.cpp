@@ -137,7 +137,7 @@ TEST_CASE("log_healing: a repaired record of another queue is not taken for a lo
   s.open();
   REQUIRE(heal(secret));
   CHECK(s.bodies("orders", 0) == std::vector<std::string>{"orders0", "orders2"});
-  pull_messages filtered;
+  local_pull filtered;
   filtered.topic = {"orders"};
   filtered.filter.codes = {1};
   CHECK(s.store->view()->read(filtered)->damaged == std::vector{queue_offset{1}});

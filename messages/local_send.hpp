@@ -1,0 +1,41 @@
+#pragma once
+
+#include <chrono>
+#include <memory>
+
+#include "messages/delayed_batches.hpp"
+#include "messages/message_carrier.hpp"
+#include "messages/message_type.hpp"
+#include "messages/producing.hpp"
+
+namespace cafmq {
+
+/// A send with what gateway and broker note of it in their process. Response: `send_receipt`.
+struct local_send : send_batch {
+  /// Its sender stops waiting then; zero: that is unknown.
+  std::chrono::steady_clock::time_point deadline{};
+  /// A gateway batches only sends that agree in this.
+  delay_class delay = not_delayed;
+
+  std::shared_ptr<void> charge{};                ///< room in memory, given back with the last copy
+  std::chrono::steady_clock::time_point taken{}; ///< when it came to the broker
+  message_type type = message_type::normal;      ///< of its first message
+  /// The broker has accepted these messages before, so today's limits for sends do not apply.
+  bool was_accepted = false;
+  /// The sender takes any receipt for a confirmation, so every status but SEND_OK is an error.
+  bool needs_replicas = false;
+  /// With `repeated`: no earlier attempt lies before this position.
+  log_position not_before{};
+  /// Of a compacted topic: a message is left out if the store has a newer one of its key.
+  bool is_key_copy = false;
+};
+
+/// The same without a response.
+struct local_oneway {
+  local_send batch;
+};
+
+} // namespace cafmq
+
+CAFMQ_LOCAL_MESSAGE(cafmq::local_send)
+CAFMQ_LOCAL_MESSAGE(cafmq::local_oneway)
