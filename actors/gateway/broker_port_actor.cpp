@@ -93,7 +93,7 @@ void broker_port::ask_keeper(const principal& who, access_request message,
 
 pending_response<send_receipt> broker_port::forward(local_send batch) const {
   if (host_) return make_request(session_, host_, caf::infinite, std::move(batch));
-  return forward(static_cast<local_send&&>(batch));
+  return make_request(session_, broker_, caf::infinite, static_cast<send_batch&&>(batch));
 }
 
 void broker_port::announce(const principal& who, const client_id& client,

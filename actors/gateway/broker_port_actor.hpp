@@ -95,13 +95,14 @@ public:
   /// For what a session serves from memory, or must refuse as a whole before it begins.
   template <class Operation>
   [[nodiscard]] caf::error authorize(const principal& who, const Operation& operation) const {
-    auto refused = check_limits(operation);
-    if (!refused) refused = gateway::authorize(who, cluster_, operation);
-    if (refused) log_refusal(who.name(), refused);
-    return refused;
-  }
-  [[nodiscard]] caf::error authorize(const principal& who, const pop_lite& wanted) const {
-    return authorize(who, wanted.pop);
+    if constexpr (std::is_same_v<Operation, pop_lite>) {
+      return authorize(who, operation.pop);
+    } else {
+      auto refused = check_limits(operation);
+      if (!refused) refused = gateway::authorize(who, cluster_, operation);
+      if (refused) log_refusal(who.name(), refused);
+      return refused;
+    }
   }
 
   template <class Request, class OnReply, class OnError>

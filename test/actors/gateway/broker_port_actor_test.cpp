@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "actors/gateway/broker_port_actor.hpp"
 #include "actors/gateway/remoting/broker_session_actor.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/base64.hpp"
@@ -240,6 +241,22 @@ TEST_CASE_FIXTURE(port_stage, "broker_port: a native message can be traced howev
     CHECK(find_property(check_record(bytes, body_check::crc).record.properties, "MSG_REGION")
           == "DefaultRegion");
   }
+}
+
+TEST_CASE("broker_port: a broker in another process gets only the wire part of a send") {
+  test::deterministic_system system;
+  auto broker = system.spawn_probe();
+  system.spawn([&](caf::event_based_actor* self) {
+    const gateway::broker_port port{self, broker.as<broker_handle>(), {}};
+    local_send batch;
+    batch.topic.value = "wages";
+    port.request(
+      gateway::principal::unrestricted(), batch, [](const send_receipt&) {},
+      [](const caf::error&) {});
+  });
+  system.settle();
+  REQUIRE(broker.last<send_batch>());
+  CHECK(broker.last<send_batch>()->topic.value == "wages");
 }
 
 } // namespace broker_port_actor_test

@@ -36,7 +36,7 @@ TEST_CASE("C15 consumer_group: a hundred histories of deaths leave every queue w
         living.erase(known);
       } else {
         if (known == living.end()) known = living.emplace(client, system.spawn_probe()).first;
-        join_consumer_group request;
+        local_join request;
         request.group = {"g"};
         request.client = {client};
         request.subscriptions = {{{"orders"}, "*", 0}};

@@ -9,6 +9,7 @@
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "messages/groups.hpp"
+#include "messages/local_join.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/memory_files.hpp"
 
@@ -61,8 +62,8 @@ struct group_stage {
     system.settle();
     return result;
   }
-  join_consumer_group join_of(const group_client& who) {
-    join_consumer_group request;
+  local_join join_of(const group_client& who) {
+    local_join request;
     request.group = {"g"};
     request.client = {who.client};
     request.subscriptions = {{{"orders"}, "*", 0}};

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/client/routing/client_actor.hpp"
+#include "actors/support/safe_actor.hpp"
 #include "messages/admin/cluster_info.hpp"
 #include "messages/admin/route_changes.hpp"
 #include "messages/admin/topic_overview.hpp"
@@ -67,7 +68,8 @@ connector_handle::behavior_type fake_connector(connector_handle::pointer self, n
   };
 }
 
-caf::behavior fake_name_server(caf::event_based_actor*, network_ptr net) {
+caf::behavior fake_name_server(caf::event_based_actor* self, network_ptr net) {
+  make_safe(self);
   return {
     [](const register_broker&) { return broker_registered{}; },
     [](const unregister_broker&) {},

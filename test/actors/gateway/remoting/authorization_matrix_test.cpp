@@ -376,7 +376,7 @@ TEST_CASE("authorization: each request of a name server, from each kind of clien
 TEST_CASE("authorization: a name server changes nothing that no broker has checked") {
   name_server_with_users stage{{}};
   stage.replicas.at(1).fails = true;
-  CHECK(stage.client.call("super", {205, {}}).code == 16);
+  CHECK(stage.client.call("super", {205, {}}).code == 14);
 }
 
 TEST_CASE("authorization: without users, only trusted peers administer") {

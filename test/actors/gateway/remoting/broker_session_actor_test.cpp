@@ -20,7 +20,7 @@ struct session_stage : broker_stage {
   session_stage() {
     start_broker();
     REQUIRE(create(topic("orders")));
-    serve_by(host);
+    serve_by(caf::actor_cast<gateway_host_handle>(broker));
   }
   void serve_by(const gateway_host_handle& by) {
     session = gateway::spawn_broker_session(
