@@ -3,10 +3,12 @@
 import json
 
 import pytest
+from harness import namespaces
 from harness.cluster import SECRET
 from harness.commands import PROGRAM, run
 from harness.ports import LOOPBACK, free_port
 from harness.waiting import wait_for
+from installing.light_machines import THREE, Machines
 
 STEP = "docs/upgrading.md, section Upgrade from 1.x"
 STORE = {"mappedFileSizeCommitLog": 1 << 24, "maxHashSlotNum": 1_000, "maxIndexNum": 20_000}
@@ -129,3 +131,18 @@ def test_rolling_restart_of_a_local_cluster(cluster, release_1):
     local(PROGRAM, "stop")
     local(PROGRAM, "start")
     assert messages(cluster, "audit") == ["kept"]
+
+
+@pytest.mark.skipif(not namespaces.IS_ROOT, reason="needs root")
+def test_rollout_after_the_program_was_replaced_without_a_package(release_1):
+    with Machines(program=release_1) as site:
+        site.isolate()
+        site.use_program(release_1)
+        site.describe()
+        site.install(*THREE)
+        site.await_master(3)
+        site.use_program(PROGRAM)
+        before = site.processes()
+        said = site.on("mq1", "cafmq cluster rollout --timeout 5", code=1)
+        assert STEP in said and "Nothing was changed" in said
+        assert site.processes() == before
