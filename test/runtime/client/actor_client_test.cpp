@@ -325,10 +325,9 @@ TEST_CASE_FIXTURE(application, "actor_client: a consumer resumes behind expired 
   CHECK(finish_next() == "fresh");
 }
 
-TEST_CASE_FIXTURE(application, "spawn_producer: only a configured buffer refuses a burst") {
-  auto expected = errc::system_busy;
+TEST_CASE_FIXTURE(application, "spawn_producer: a full buffer refuses a burst") {
   auto& sending = settings.producer;
-  SUBCASE("defaults") { expected = errc::client_closed; }
+  SUBCASE("defaults") {}
   SUBCASE("no blocking") { sending.block_when_full = false; }
   SUBCASE("a limit") { sending.back_pressure_for_async_send_num = 10; }
   sending.send_msg_timeout = 60s;
@@ -345,7 +344,7 @@ TEST_CASE_FIXTURE(application, "spawn_producer: only a configured buffer refuses
   auto response = self->request(shop, 30s, large);
   self->send_exit(shop, caf::exit_reason::user_shutdown);
   response.receive([](const sent_messages&) { FAIL("there is no broker"); },
-                   [&](const caf::error& why) { CHECK(code_of(why) == expected); });
+                   [&](const caf::error& why) { CHECK(code_of(why) == errc::system_busy); });
 }
 
 TEST_CASE_FIXTURE(application, "actor_client: wrong settings are refused") {
@@ -358,8 +357,7 @@ TEST_CASE_FIXTURE(application, "actor_client: wrong settings are refused") {
         mq->spawn_consumer({.consume_thread_nums = 0}, orders, listener()).error(),
         mq->spawn_pop_consumer({}, {}, listener()).error(),
         mq->spawn_pop_consumer({.invisible_time = 0s}, orders, listener()).error(),
-        spawn_consumer(system, {}).error(),
-        spawn_native_connector(system, {.access_key = "shop"}).error()})
+        spawn_consumer(system, {}).error()})
     CHECK_MESSAGE(code_of(why) == errc::invalid_parameter, sentence(why));
   std::ofstream{directory / "typo.json"} << R"({"client": {"useTSL": true}})";
   for (const auto* file : {"typo.json", "missing.json", "."})

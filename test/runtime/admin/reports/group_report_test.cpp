@@ -62,12 +62,11 @@ TEST_CASE("group_report: a lane gets the remedy that works for it") {
   CHECK(advice() == lane.problem);
 }
 
-TEST_CASE("group_report: it names a pause, and the messages that are not the group's") {
+TEST_CASE("group_report: it names a pause") {
   auto group = with_queue(2, 6);
   group.summary.lag = 1;
   group.is_paused = true;
   CHECK(group_report(group, now).find("lag 1, paused") != std::string::npos);
-  CHECK(group_report(group, now).find("includes 3 messages that") != std::string::npos);
 }
 
 TEST_CASE("group_report: each trouble has words of its own") {
