@@ -58,9 +58,6 @@ std::optional<std::string> wrong_part(const consumer_parts& parts) {
   if (!parts.client || !parts.clock || (!parts.listener && !parts.listen))
     return "it needs a client, a clock and a listener";
   if (parts.listener_threads < 1) return "listener_threads must be at least 1";
-  if (parts.config.model == message_model::broadcasting && !parts.local_offsets
-      && !parts.config.offset_store_dir.empty())
-    return "offset_store_dir would be ignored without local_offsets; use cafmq::actor_client";
   return wrong_setting(parts.config);
 }
 

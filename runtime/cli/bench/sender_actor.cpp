@@ -6,7 +6,6 @@
 #include <caf/send.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
-#include <limits>
 #include <optional>
 
 #include "actors/client/producer/producer_actor.hpp"
@@ -104,10 +103,8 @@ sender_handle::behavior_type sender_actor(sender_pointer self, const sender_part
 producer_handle make_producer(client_core& core, producer_config config,
                               caf::execution_unit* home) {
   // The senders limit what is in flight themselves.
-  config.back_pressure_for_async_send_num =
-    std::numeric_limits<decltype(config.back_pressure_for_async_send_num)>::max();
-  config.back_pressure_for_async_send_size =
-    std::numeric_limits<decltype(config.back_pressure_for_async_send_size)>::max();
+  config.back_pressure_for_async_send_num = INT32_MAX;
+  config.back_pressure_for_async_send_size = std::int64_t{1} << 40; // the largest valid value
   return spawn_producer(core.system(),
                         {.config = config,
                          .client = core.routes(),
