@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/byte_block.hpp"
 #include "messages/ids.hpp"
 #include "messages/wire.hpp"
 

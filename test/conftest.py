@@ -1,16 +1,13 @@
 """The options and fixtures of all suites, and the reports that .ci/steps reads."""
 
-import filecmp
 import os
 import re
 import signal
-import subprocess
 from pathlib import Path
 
 import pytest
 from harness import namespaces, traffic
 from harness.cluster import Cluster
-from harness.commands import PROGRAM, ROOT
 
 ALL_SKIPPED = 77
 
@@ -62,14 +59,6 @@ def options(pytestconfig):
 def java_traffic():
     """Downloads and compiles the clients of harness.traffic before a test leaves the network."""
     traffic.compile_clients()
-
-
-@pytest.fixture(scope="session")
-def old(options):
-    """The program of the former release."""
-    program = options.old or subprocess.check_output([ROOT / ".ci/last-release"], text=True).strip()
-    assert not filecmp.cmp(program, PROGRAM, shallow=False), "the old and the new program are the same"
-    return program
 
 
 @pytest.fixture

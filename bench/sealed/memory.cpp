@@ -133,7 +133,7 @@ void measure_keys(message_store& store, std::int64_t keys) {
     const auto properties = "KEYS\1" + std::to_string(key) + "\2";
     byte_block::bytes bytes;
     encode_draft(bytes, {.topic = topic, .body = body, .properties = properties});
-    send_batch batch;
+    local_send batch;
     batch.topic = {topic};
     batch.drafts = byte_block{std::move(bytes)};
     must(store.append(batch, start_time));

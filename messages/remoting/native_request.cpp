@@ -55,6 +55,7 @@ answer unserved_native(std::string_view type) {
 answer native_failure(const caf::error& why) {
   auto result = refusal_response(why);
   result.fields.emplace_back("errc", std::to_string(static_cast<int>(cafmq::code_of(why))));
+  result.fields.emplace_back(native_version_field, std::to_string(protocol_version));
   return result;
 }
 
@@ -70,6 +71,10 @@ caf::error error_in_native(const command& response) {
   const auto code = static_cast<response_code>(response.code);
   if (code == response_code::success) return {};
   const auto exact = request_fields{response}.number_or("errc", 0);
+  // A server of 1.x knows none of our requests by their names.
+  if (exact == static_cast<int>(errc::not_supported)
+      && response.find(native_version_field) == nullptr)
+    return make_error(errc::no_permission, version_refusal(1));
   if (exact > 0 && exact <= UINT8_MAX) return error_of_response(static_cast<errc>(exact), response);
   if (code != response_code::request_code_not_supported)
     return error_of_response(errc_of(code), response);

@@ -69,10 +69,16 @@ namespace {
 
 using proxy_owner = typed_handle<apache_proxy(apache_server_dialed)>;
 
-caf::error wrong_server(const std::string& address, const char* role,
-                        const std::string& hint = {}) {
-  return make_error(errc::broker_not_exist,
-                    "the server at " + address + " is not a CafMQ " + role + hint);
+caf::error wrong_server(const std::string& address, const char* role) {
+  return make_error(errc::broker_not_exist, "the server at " + address + " is not a CafMQ " + role);
+}
+
+/// It may also be stopping. A client reports this of a name server, if no other one responds.
+template <class Link>
+caf::error closed_handshake(const std::string& address) {
+  return make_error(
+    std::is_same_v<Link, name_server_link> ? errc::not_supported : errc::broker_not_exist,
+    "the server at " + address + " closed the connection without a handshake" + old_server_hint());
 }
 
 /// What all dialers of a connector share.
@@ -189,7 +195,7 @@ caf::result<Link> dial_once(dialer_pointer self, const std::string& address,
         }
         if (refusal->empty()) {
           if (!link_to_apache<Link>(self, address, *terms, finish))
-            finish(wrong_server(address, role_name<handle>, old_server_hint()));
+            finish(closed_handshake<Link>(address));
           return;
         }
         auto problem = refused_by(*target, *refusal);

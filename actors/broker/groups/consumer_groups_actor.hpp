@@ -181,9 +181,10 @@ caf::result<Reply> consumer_groups::pass(const Request& request, Forward forward
   if (std::ssize(entry.waiting) >= broker_.config().group_members_max)
     return too_many(broker_.config(), "requests waiting for group " + group.value);
   auto promise = broker_.promise<Reply>();
-  await_group(group, [=](const caf::expected<consumer_group_handle>& made) mutable {
+  await_group(group, [promise, send = std::move(forward)](
+                       const caf::expected<consumer_group_handle>& made) mutable {
     if (made)
-      forward(promise, *made);
+      send(promise, *made);
     else
       promise.deliver(made.error());
   });

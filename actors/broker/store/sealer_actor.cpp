@@ -125,9 +125,8 @@ sealer_inbox::behavior_type sealer_actor(sealer_inbox::stateful_pointer<sealer_s
 
 sealer_handle spawn_sealer(caf::actor_system& system, placement where, tier_uploader_parts tier,
                            std::shared_ptr<const write_lease> lease) {
-  return where == placement::own_thread
-           ? system.spawn<caf::detached>(sealer_actor, std::move(tier), std::move(lease))
-           : system.spawn(sealer_actor, std::move(tier), std::move(lease));
+  if (where == placement::own_thread) return system.spawn<caf::detached>(sealer_actor, tier, lease);
+  return system.spawn(sealer_actor, std::move(tier), std::move(lease));
 }
 
 } // namespace cafmq

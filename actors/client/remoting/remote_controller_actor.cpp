@@ -43,7 +43,7 @@ caf::behavior remote_controller(caf::event_based_actor* self, const std::string&
         },
         [=](const caf::error& why) { then(why); });
   });
-  return {[](caf::unit_t) {}}; // an actor without a handler would exit
+  return {[](const caf::unit_t&) {}}; // an actor without a handler would exit
 }
 
 } // namespace

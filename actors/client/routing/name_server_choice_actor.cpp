@@ -92,7 +92,7 @@ void name_server_choice::use(const name_server_link& link, std::size_t index) {
   is_dialing_ = false;
   spare_.reset();
   failures_ = 0;
-  refusal_ = {};
+  refusal_ = failed_handshake_ = {};
   deadlines_.clear();
   index_ = index;
   server_ = link.handle;
@@ -199,11 +199,15 @@ void name_server_choice::try_another() {
 
 bool name_server_choice::note_refusal(const caf::error& why) {
   if (code_of(why) == errc::no_permission) refusal_ = why;
+  if (code_of(why) == errc::not_supported) failed_handshake_ = why;
   return code_of(why) == errc::no_permission;
 }
 
 caf::error name_server_choice::why_none(const char* advice) const {
   if (refusal_) return refusal_;
+  if (failed_handshake_)
+    return make_error(errc::no_name_server,
+                      "no name server responds: " + sentence(failed_handshake_));
   std::string list;
   for (const auto& address : addresses_)
     list += (list.empty() ? "" : ";") + address;

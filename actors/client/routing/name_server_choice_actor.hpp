@@ -108,6 +108,7 @@ private:
   std::size_t short_links_ = 0; // likewise
   time_point next_dial_{};
   caf::error refusal_;
+  caf::error failed_handshake_;                   ///< the last one since a name server was linked
   std::map<std::uint64_t, time_point> deadlines_; // of the requests to `server_`, by number
   std::uint64_t requests_made_ = 0;
 

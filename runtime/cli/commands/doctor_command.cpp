@@ -20,6 +20,7 @@
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/conflict_warnings.hpp"
 #include "runtime/cli/deployment/production_review.hpp"
+#include "runtime/cli/deployment/store_review.hpp"
 #include "runtime/cli/security/security_review.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/json_line.hpp"
@@ -163,6 +164,7 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   const auto& values = read.values;
   look_at_limits(found);
   look_at_certificate(values.node, now, found);
+  std::ranges::copy(review_stores(values, now), std::back_inserter(found));
   std::ranges::copy(review_security(values), std::back_inserter(found));
   std::ranges::copy(review_for_production(values, is_clock_synchronized()),
                     std::back_inserter(found));
@@ -237,7 +239,7 @@ void add_doctor_command(CLI::App& app, action& chosen) {
   doctor
     ->add_option("--node", options->node_file,
                  "Check this machine instead, for the node of a configuration file: its disk, "
-                 "limits, ports, certificates and security settings")
+                 "stores, limits, ports, certificates and security settings")
     ->type_name("FILE");
   add_client_options(*doctor, *options);
   doctor->footer("Exits with 1 if there is a finding more severe than a note.");

@@ -11,8 +11,10 @@
 #include "messages/tunnel.hpp"
 #include "runtime/admin/node_requests.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/local_cluster/background_process.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/net/tls_dial.hpp"
+#include "runtime/system/process_launcher.hpp"
 
 namespace cafmq::program {
 
@@ -32,6 +34,22 @@ constexpr std::chrono::milliseconds restart_look_interval{50};
 
 /// A client of this cluster. It must be gone before a node is started: it has threads.
 admin open(const local_cluster& cluster) { return admin{client{cluster.client(), spoken_log()}}; }
+
+/// Such a node responds to no request of this release, so this runs the program of its process,
+/// unless that is another user's.
+void refuse_release_1(const local_cluster& cluster, const std::vector<trial_node>& nodes) {
+  const char* query = R"(test -O "$0" && "$0/exe" --version | grep -q '^1[.]')";
+  for (const auto& one : nodes) {
+    const auto running = background_process::load(cluster.data() + "/" + one.name + ".pid");
+    if (!running) continue;
+    const auto process = "/proc/" + std::to_string(running->pid());
+    if (wait_for_child(launch_process({.arguments = {"sh", "-c", query, process}})) == 0)
+      throw command_failed(exit_code::failed,
+                           one.name
+                             + " runs release 1.x, so nothing was restarted. Run cafmq cluster "
+                               "stop and start: docs/upgrading.md, section Upgrade from 1.x");
+  }
+}
 
 /// A node that requires TLS could not speak to those that still run without it.
 void refuse_skipped_mode(const local_cluster& cluster, const std::vector<trial_node>& nodes) {
@@ -228,6 +246,7 @@ void await_new_routes(admin& cluster, const broker_info& broker) {
 
 std::vector<node_result> restart_in_turn(local_cluster& cluster, const std::string& folder) {
   auto nodes = cluster.nodes_of(folder);
+  refuse_release_1(cluster, nodes);
   refuse_skipped_mode(cluster, nodes);
   sort_by_duty(cluster, nodes);
   std::vector<node_result> results;
