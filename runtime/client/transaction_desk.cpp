@@ -32,6 +32,7 @@ void transaction_desk::answer(transaction_question question) {
     std::lock_guard lock{mutex_};
     known = check_;
   }
+  if (!known) return; // over remoting, a broker may ask any producer of the group
   const auto message = question.of.message();
   question.answer.decision.state =
     guarded("the check of message " + message.msg_id(), [&] { return (*known)(message); });

@@ -56,5 +56,5 @@ def build_next_release() -> Path:
         if not file.exists() or file.read_bytes() != content:
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_bytes(content)
-    call("bash", "-ec", "source .ci/setup; build build -DCAFMQ_TESTS=OFF -- cafmq_program", cwd=TREE, timeout=3600)
+    call("bash", "-ec", "source .ci/setup; build build -DCAFMQ_TESTS=OFF -- cafmq_program", cwd=TREE, seconds=3600)
     return TREE / "build/cafmq"

@@ -40,7 +40,7 @@ def test_commands(cluster, stranger, user):
     cluster.run("topic create orders")
     cluster.run("produce orders", text="kept")
     # With a password, sends and pulls use Apache's protocol, which both releases have.
-    for line in ["cluster show", "doctor", "topic delete orders", *([] if user else ["produce orders --count 1"])]:
+    for line in ["cluster show", "doctor", "topic list", "topic delete orders", *([] if user else ["produce orders --count 1"])]:
         done = run(stranger, *line.split(), "-n", cluster.address, env=cluster.environment, code=(1, 3))
         assert STEP in done.stdout + done.stderr, line
     assert messages(cluster, "audit") == ["kept"]
