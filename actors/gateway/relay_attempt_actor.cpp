@@ -152,7 +152,19 @@ void relay_attempt::end_transaction(const topic_name& topic, const group_name& g
 
 void relay_attempt::recall(const recall_message& wanted,
                            const on_reply<message_recalled>& done) const {
-  port().request(who(), wanted, done, *this);
+  if (const auto why = port().authorize(who(), wanted)) return (*this)(why);
+  if (state_->link->is_local) return port().request(who(), wanted, done, *this);
+  const auto recall_found = [=, attempt = *this](const found_messages& found) {
+    const auto uses = uses_of(found, wanted.unique_key, wanted.topic);
+    if (uses.own == 0 && uses.is_complete)
+      return attempt(make_error(errc::message_not_found, "no message of topic " + wanted.topic.value
+                                                           + " is scheduled under the id "
+                                                           + wanted.unique_key));
+    attempt.port().request(attempt.who(), wanted, done, attempt);
+  };
+  port().request(principal::unrestricted(),
+                 query_messages{{std::string{timer_topic}}, wanted.unique_key, key_lookup_max},
+                 recall_found, *this);
 }
 
 void relay_attempt::join(const join_consumer_group& member,
