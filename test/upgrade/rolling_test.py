@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 
 import pytest
 from harness.commands import PROGRAM, whole_lines
@@ -12,6 +13,7 @@ from harness.waiting import wait_for
 from next_release import build_next_release
 
 BROKER = "broker-a"
+NEW_ROUTES_SECONDS = 35  # the manual leaves a former master running for so long
 
 
 class Producer:
@@ -71,6 +73,7 @@ def test_no_send_fails(next_program, java_traffic):
         for controller in cluster.controllers.values():
             upgrade(controller)
         switch_over()
+        time.sleep(NEW_ROUTES_SECONDS)
         upgrade(name_servers[1])
         upgrade(cluster.replicas(BROKER)[1])
         switch_over()
