@@ -43,8 +43,8 @@ public:
   }
 
   /// Numbers, counts, ports and durations; limits in the unit of the field.
-  template <class T>
-  void number(std::string_view key, T Owner::*member, std::string_view unit, std::int64_t min,
+  template <class T, class Part>
+  void number(std::string_view key, T Part::*member, std::string_view unit, std::int64_t min,
               std::int64_t max, std::string_view sentence) {
     auto& field = add(key, field_kind::integer, sentence);
     field.unit = unit;
@@ -116,8 +116,8 @@ public:
   }
 
   /// An enumeration whose values are 0, 1, ... in the order of `choices`.
-  template <class Enum>
-  void choice(std::string_view key, Enum Owner::*member, std::vector<std::string> choices,
+  template <class Enum, class Part>
+  void choice(std::string_view key, Enum Part::*member, std::vector<std::string> choices,
               std::string_view sentence) {
     auto& field = add(key, field_kind::choice, sentence);
     field.choices = choices;

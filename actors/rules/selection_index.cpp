@@ -1,5 +1,6 @@
 #include "actors/rules/selection_index.hpp"
 
+#include <cassert>
 #include <cmath>
 #include <set>
 
@@ -81,6 +82,7 @@ void selection_index::learn(const offset_span& span, const selected_offsets& sel
   counts_.clear();
   const auto number = number_of(span.from);
   auto& one = blocks_[number];
+  assert(span.size() > 0 && number_of(span.end + -1) == number);
   if (!selected) {
     one = {span, false};
     return;

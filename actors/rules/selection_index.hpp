@@ -61,7 +61,7 @@ public:
   void focus(const offset_span& backlog, queue_offset cut);
   /// What to scan next, spread over the backlog: about `offsets_max`, and at least one block.
   std::vector<offset_span> missing(std::int64_t offsets_max);
-  /// For a span that `missing` has returned, possibly before the last `focus`.
+  /// Pre: `missing` has returned the span, possibly before the last `focus`.
   void learn(const offset_span& span, const selected_offsets& selected);
   /// What was not scanned is estimated from the blocks beside it. Without any, all of it counts.
   selected_count count(const offset_span& span);

@@ -104,7 +104,7 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
       caf::anon_send(host_of, group_skipped{group, std::move(ranges)});
     };
     auto group_actor = spawn_consumer_group(
-      in, config,
+      in, consumer_group_settings_of(config),
       {stored.group, std::move(stored.offsets), metadata, host_of,
        [view](const local_queue& queue) { return view->offsets(queue); }, clock, past,
        std::move(stored.owners), std::move(stored.resets), std::move(stored.popped), given,
@@ -366,7 +366,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
     readers_ = std::make_shared<const pull_readers>(
       system, ports.readers,
       pull_reader_parts{resident_reads(view, ports.reads.responses), cold_reader_, counters});
-  log_source_ = spawn_log_source(system, config,
+  log_source_ = spawn_log_source(system, replica_settings_of(config),
                                  {view, commit_log_, cold_reader_, metadata_store_,
                                   loaded.identity.members, ports.replication_home, live});
   if (clocks_)
@@ -386,8 +386,9 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.live = live;
   parts.lease = lease;
   add_surroundings(ports, parts);
-  parts.learner_source = spawn_learner_source(
-    system, config, {view, cold_reader_, metadata_store_, ports.access, counters});
+  parts.learner_source =
+    spawn_learner_source(system, replica_settings_of(config),
+                         {view, cold_reader_, metadata_store_, ports.access, counters});
   owned_->push_back(parts.learner_source.address());
   parts.make_duty_keeper = duty_keeper_maker(
     config,

@@ -272,9 +272,9 @@ queue_facts queue_facts_of(const consumer_group_parts& parts) {
   return facts;
 }
 
-void begin(pointer self, const broker_config& config, consumer_group_parts& parts) {
+void begin(pointer self, const consumer_group_settings& config, consumer_group_parts& parts) {
   auto& state = self->state;
-  state.broker = {config.broker_name};
+  state.broker = config.broker;
   state.heartbeat = heartbeat_of(config);
   state.locks_strictly = config.lock_in_strict_mode;
   state.default_mode = {config.default_message_request_mode == request_mode_type::pop,
@@ -287,8 +287,8 @@ void begin(pointer self, const broker_config& config, consumer_group_parts& part
   state.progress = progress_table{self->clock().now()};
   state.parts = std::move(parts);
   state.parts.committed.clear();
-  self->state.pops.retention = config.store.file_reserved_time;
-  self->state.pops.has_successor = !config.controller_addr.empty();
+  self->state.pops.retention = config.retention;
+  self->state.pops.has_successor = config.has_controllers;
   apply_effects(self);
 }
 
@@ -306,7 +306,7 @@ void stop(pointer self, caf::error why) {
   self->quit(std::move(why));
 }
 
-inbox::behavior_type consumer_group_actor(pointer self, const broker_config& config,
+inbox::behavior_type consumer_group_actor(pointer self, const consumer_group_settings& config,
                                           consumer_group_parts parts) {
   make_safe(self);
   self->set_down_handler([=](caf::down_msg& down) { bury(self, down); });
@@ -375,7 +375,8 @@ inbox::behavior_type consumer_group_actor(pointer self, const broker_config& con
 
 } // namespace
 
-consumer_group_handle spawn_consumer_group(caf::actor_system& system, const broker_config& config,
+consumer_group_handle spawn_consumer_group(caf::actor_system& system,
+                                           const consumer_group_settings& config,
                                            consumer_group_parts parts) {
   return system.spawn(consumer_group_actor, config, std::move(parts));
 }

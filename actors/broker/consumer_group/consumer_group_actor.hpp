@@ -3,6 +3,7 @@
 #include <functional>
 #include <vector>
 
+#include "actors/broker/consumer_group/consumer_group_settings.hpp"
 #include "actors/broker/protocol/group_handles.hpp"
 #include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/metadata_store_handle.hpp"
@@ -10,7 +11,6 @@
 #include "actors/broker/shared/log_past.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/support/ports.hpp"
-#include "config/broker_config.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/queue_bounds.hpp"
 
@@ -55,7 +55,8 @@ struct consumer_group_parts {
 ///
 /// After its death a new one starts from the stored offsets; members come back with their next
 /// heartbeat. Revisions of assignments go on growing, because they begin at the wall time.
-consumer_group_handle spawn_consumer_group(caf::actor_system& system, const broker_config& config,
+consumer_group_handle spawn_consumer_group(caf::actor_system& system,
+                                           const consumer_group_settings& config,
                                            consumer_group_parts parts);
 
 } // namespace cafmq

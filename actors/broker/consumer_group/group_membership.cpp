@@ -25,7 +25,7 @@ bool is_same_consumer(const group_membership::member& one, const group_membershi
 
 } // namespace
 
-group_membership::group_membership(const broker_config& config)
+group_membership::group_membership(const consumer_group_config& config)
     : silence_max_(config.channel_expired_timeout),
       members_max_(static_cast<std::size_t>(std::max(config.group_members_max, 0))) {}
 

@@ -11,7 +11,7 @@
 
 #include "actors/broker/consumer_group/subscription_sets.hpp"
 #include "actors/rules/queue_allocation.hpp"
-#include "config/broker_config.hpp"
+#include "config/consumer_group_config.hpp"
 #include "messages/groups.hpp"
 
 namespace cafmq {
@@ -50,7 +50,7 @@ public:
   /// What a partition has delayed on an abandoned connection arrives in less time.
   static constexpr std::chrono::seconds return_time{1};
 
-  explicit group_membership(const broker_config& config = {});
+  explicit group_membership(const consumer_group_config& config = {});
 
   /// A member joins, or beats. Of two processes with one client id the last to join counts, as with
   /// RocketMQ: it is the same program that came back, and what it left behind may seem alive for

@@ -17,11 +17,11 @@ constexpr std::chrono::milliseconds replaced_response_limit{500};
 
 } // namespace
 
-progress_machine::progress_machine(const broker_config& config, group_name group, queue_facts facts,
-                                   const std::vector<queue_position>& offsets,
+progress_machine::progress_machine(const consumer_group_settings& config, group_name group,
+                                   queue_facts facts, const std::vector<queue_position>& offsets,
                                    const std::vector<queue_owner>& owners,
                                    const std::vector<queue_reset>& resets, time_point now)
-    : group_(std::move(group)), broker_{config.broker_name},
+    : group_(std::move(group)), broker_(config.broker),
       lock_time_(config.rebalance_lock_max_live_time), facts_(std::move(facts)),
       membership_(config),
       owners_({config.queue_release_timeout, lock_time_}, facts_.clock() * revisions_per_ms),

@@ -12,6 +12,7 @@
 
 #include "actors/broker/consumer_group/carried_positions.hpp"
 #include "actors/broker/consumer_group/cluster_queues.hpp"
+#include "actors/broker/consumer_group/consumer_group_settings.hpp"
 #include "actors/broker/consumer_group/former_owners.hpp"
 #include "actors/broker/consumer_group/group_membership.hpp"
 #include "actors/broker/consumer_group/offset_table.hpp"
@@ -61,7 +62,7 @@ public:
   using grant_number = std::uint64_t;
 
   progress_machine() = default;
-  progress_machine(const broker_config& config, group_name group, queue_facts facts,
+  progress_machine(const consumer_group_settings& config, group_name group, queue_facts facts,
                    const std::vector<queue_position>& offsets,
                    const std::vector<queue_owner>& owners, const std::vector<queue_reset>& resets,
                    time_point now);

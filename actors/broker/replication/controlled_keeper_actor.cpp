@@ -396,7 +396,7 @@ void start(pointer self, const broker_config& config, duty_keeper_parts parts) {
   state.next_warning = self->clock().now() + warning_delay;
   stop_acknowledging(state);
   state.follower = spawn_log_follower(
-    self->system(), config,
+    self->system(), replica_settings_of(config),
     {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
      state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home, false,
      false, state.parts.generation});

@@ -35,17 +35,16 @@ bool has_all_sound(const log_extent& own, const log_extent& other) {
 
 } // namespace
 
-caf::error check_same_log(const broker_config& config, const follow_log& request,
+caf::error check_same_log(const replica_settings& config, const follow_log& request,
                           const std::string& role) {
   if (request.broker.value != config.broker_name)
     return make_error(errc::broker_not_exist,
                       "this is " + config.broker_name + ", not " + request.broker.value);
-  if (request.segment_bytes != config.store.mapped_file_size_commit_log)
+  if (request.segment_bytes != config.segment_bytes)
     return make_error(errc::invalid_parameter,
                       "the master's mappedFileSizeCommitLog is "
-                        + std::to_string(config.store.mapped_file_size_commit_log) + ", the " + role
-                        + "'s is " + std::to_string(request.segment_bytes)
-                        + "; they must be equal");
+                        + std::to_string(config.segment_bytes) + ", the " + role + "'s is "
+                        + std::to_string(request.segment_bytes) + "; they must be equal");
   return {};
 }
 

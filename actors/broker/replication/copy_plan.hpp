@@ -3,13 +3,13 @@
 #include <caf/error.hpp>
 #include <string>
 
-#include "config/broker_config.hpp"
+#include "actors/broker/replication/replica_settings.hpp"
 #include "messages/copying.hpp"
 
 namespace cafmq {
 
 /// Whether a replica can copy this broker's log at all. `role` names it in the error.
-caf::error check_same_log(const broker_config& config, const follow_log& request,
+caf::error check_same_log(const replica_settings& config, const follow_log& request,
                           const std::string& role);
 
 /// What becomes of a member's log when it begins to copy another one.

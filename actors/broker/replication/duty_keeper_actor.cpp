@@ -266,7 +266,7 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
   state.config = config;
   state.parts = std::move(parts);
   state.follower = spawn_log_follower(
-    self->system(), config,
+    self->system(), replica_settings_of(config),
     {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
      state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home,
      state.parts.identity.is_replaced});

@@ -29,7 +29,7 @@ void tell(caf::scheduled_actor* self, const log_follower_handle& to, Message mes
 learner_role::learner_role(caf::scheduled_actor* self, const broker_config& config,
                            const site_coordinator_parts& parts, std::int64_t generation)
     : self_(self), cluster_(config.broker_cluster_name), parts_(parts) {
-  auto own = config;
+  auto own = replica_settings_of(config);
   own.ha_housekeeping_interval = std::min(own.ha_housekeeping_interval, master_patience);
   const auto& duty = parts.duty;
   follower_ = spawn_log_follower(self->system(), own,

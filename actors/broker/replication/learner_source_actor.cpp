@@ -56,7 +56,7 @@ struct learner {
 struct source_state {
   static inline const char* name = "learner_source";
 
-  broker_config config;
+  replica_settings config;
   learner_source_parts parts;
   std::map<std::string, learner> learners; ///< by address
   std::uint64_t handshakes = 0;
@@ -259,7 +259,7 @@ caf::result<learner_response> take(pointer self, const learner_request& request)
   return promise;
 }
 
-inbox::behavior_type learner_source_actor(pointer self, const broker_config& config,
+inbox::behavior_type learner_source_actor(pointer self, const replica_settings& config,
                                           learner_source_parts parts) {
   make_safe(self);
   self->state.config = config;
@@ -285,7 +285,7 @@ inbox::behavior_type learner_source_actor(pointer self, const broker_config& con
 namespace cafmq {
 
 typed_handle<learner_response(learner_request)> spawn_learner_source(caf::actor_system& system,
-                                                                     const broker_config& config,
+                                                                     const replica_settings& config,
                                                                      learner_source_parts parts) {
   return system.spawn(learner_source::learner_source_actor, config, std::move(parts));
 }

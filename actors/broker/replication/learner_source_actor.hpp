@@ -4,9 +4,9 @@
 
 #include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/protocol/store_handles.hpp"
+#include "actors/broker/replication/replica_settings.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/store/store_view.hpp"
-#include "config/broker_config.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/handles/users.hpp"
 #include "messages/sites.hpp"
@@ -28,7 +28,7 @@ struct learner_source_parts {
 /// Starts the actor that lets learners copy a master's confirmed records and its users. It only
 /// reads, and nothing else in the broker knows of the learners, so none can delay a send.
 typed_handle<learner_response(learner_request)> spawn_learner_source(caf::actor_system& system,
-                                                                     const broker_config& config,
+                                                                     const replica_settings& config,
                                                                      learner_source_parts parts);
 
 } // namespace cafmq

@@ -303,7 +303,7 @@ void ask_to_follow(follower_pointer self, const log_extent& known,
                                state.parts.address,
                                state.parts.copy_id,
                                state.order.reign,
-                               config.store.mapped_file_size_commit_log,
+                               config.segment_bytes,
                                known},
                     [=](const followed_log& other) {
                       self->state.heard = self->clock().now();
@@ -413,7 +413,8 @@ void lose_master(follower_pointer self, const caf::actor_addr& who) {
             true);
 }
 
-follower_inbox::behavior_type log_follower_actor(follower_pointer self, const broker_config& config,
+follower_inbox::behavior_type log_follower_actor(follower_pointer self,
+                                                 const replica_settings& config,
                                                  log_follower_parts parts) {
   make_safe(self);
   self->state.config = config;
@@ -440,7 +441,7 @@ follower_inbox::behavior_type log_follower_actor(follower_pointer self, const br
 
 } // namespace
 
-log_follower_handle spawn_log_follower(caf::actor_system& system, const broker_config& config,
+log_follower_handle spawn_log_follower(caf::actor_system& system, const replica_settings& config,
                                        log_follower_parts parts) {
   auto* home = parts.home;
   return spawn_in(home, system, log_follower_actor, config, std::move(parts));

@@ -5,7 +5,7 @@
 #include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/replication_handles.hpp"
 #include "actors/broker/protocol/store_handles.hpp"
-#include "config/broker_config.hpp"
+#include "actors/broker/replication/replica_settings.hpp"
 #include "messages/connector.hpp"
 
 namespace caf {
@@ -30,7 +30,7 @@ struct log_follower_parts {
 
 /// Starts the actor that copies log and metadata of another member, once `follow_member` names one.
 /// Whoever sent that letter hears `follow_news`.
-log_follower_handle spawn_log_follower(caf::actor_system& system, const broker_config& config,
+log_follower_handle spawn_log_follower(caf::actor_system& system, const replica_settings& config,
                                        log_follower_parts parts);
 
 } // namespace cafmq

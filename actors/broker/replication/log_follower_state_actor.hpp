@@ -12,7 +12,7 @@ namespace cafmq {
 struct log_follower_state {
   static inline const char* name = "log_follower";
 
-  broker_config config;
+  replica_settings config;
   log_follower_parts parts;
   duty_keeper_handle keeper; ///< who is told the news; it gave the order
 

@@ -73,7 +73,7 @@ struct log_source_state {
     bool is_required = false; ///< it ends when `order` no longer has the set
   };
 
-  broker_config config;
+  replica_settings config;
   log_source_parts parts;
   copy_table copies;
   /// Nobody may follow before the keeper has said so: a log that is about to begin a new epoch is
@@ -95,7 +95,7 @@ struct log_source_state {
 
 using source_pointer = source_inbox::stateful_pointer<log_source_state>;
 
-void use_settings(log_source_state& state, const broker_config& config) {
+void use_settings(log_source_state& state, const replica_settings& config) {
   state.config = config;
   state.copies.set_limits({config.ha_housekeeping_interval, config.ha_max_time_slave_not_catchup,
                            config.ha_slave_fallbehind_max},
@@ -105,7 +105,8 @@ void use_settings(log_source_state& state, const broker_config& config) {
 /// The commit log hears how far the copies are, the keeper who is in sync.
 void tell_progress(source_pointer self) {
   auto& state = self->state;
-  if (state.parts.live.has_news()) use_settings(state, state.parts.live.take());
+  if (state.parts.live.has_news())
+    use_settings(state, replica_settings_of(state.parts.live.take()));
   if (state.order.rule != copy_rule::none)
     self->send(state.parts.commit_log, state.copies.progress(state.log_end));
   auto in_sync = state.copies.in_sync(self->clock().now());
@@ -432,7 +433,7 @@ void stop(source_pointer self) {
   state.keeper = nullptr;
 }
 
-source_inbox::behavior_type log_source_actor(source_pointer self, const broker_config& config,
+source_inbox::behavior_type log_source_actor(source_pointer self, const replica_settings& config,
                                              log_source_parts parts) {
   make_safe(self);
   auto& state = self->state;
@@ -472,7 +473,7 @@ source_inbox::behavior_type log_source_actor(source_pointer self, const broker_c
 
 } // namespace
 
-log_source_handle spawn_log_source(caf::actor_system& system, const broker_config& config,
+log_source_handle spawn_log_source(caf::actor_system& system, const replica_settings& config,
                                    log_source_parts parts) {
   auto* home = parts.home;
   return spawn_in(home, system, log_source_actor, config, std::move(parts));

@@ -8,9 +8,9 @@
 #include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/broker/protocol/replication_handles.hpp"
 #include "actors/broker/protocol/store_handles.hpp"
+#include "actors/broker/replication/replica_settings.hpp"
 #include "actors/broker/store/store_view.hpp"
 #include "actors/support/live_config.hpp"
-#include "config/broker_config.hpp"
 
 namespace caf {
 class actor_system;
@@ -32,7 +32,7 @@ struct log_source_parts {
 /// Starts the actor that lets other members of the broker's name copy its log. What they ask for
 /// says what they have, so their requests are their acknowledgements: it tells the commit log how
 /// far the copies are, by the rule that the duty keeper has set (`require_copies`).
-log_source_handle spawn_log_source(caf::actor_system& system, const broker_config& config,
+log_source_handle spawn_log_source(caf::actor_system& system, const replica_settings& config,
                                    log_source_parts parts);
 
 } // namespace cafmq

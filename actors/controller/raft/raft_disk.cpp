@@ -125,6 +125,7 @@ void raft_disk::apply(change what) {
 }
 
 caf::expected<void> raft_disk::open() {
+  is_open_ = true;
   if (auto locked = directory_.lock(); !locked) return locked;
   auto journal = directory_.read_small(path_);
   if (!journal) return journal.error();

@@ -44,6 +44,7 @@ public:
 
   /// Reads what is there, if anything. Errors: io_error, store_locked, store_corrupt.
   caf::expected<void> open();
+  bool is_open() const { return is_open_; }
   const raft_memory& memory() const { return memory_; }
 
   caf::expected<void> save_vote(std::uint64_t term, std::uint64_t candidate);
@@ -77,6 +78,7 @@ private:
 
   store_directory& directory_;
   std::string path_;
+  bool is_open_ = false;
   raft_memory memory_;
   store_file_ptr file_;
   std::int64_t end_ = 0; ///< where the next change goes

@@ -1,6 +1,7 @@
 #include "actors/controller/raft/raft_node.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/controller/raft/raft_door.hpp"
@@ -19,7 +20,9 @@ int election_delay(const raft_settings& settings, int min, int max, std::uint64_
 }
 
 raft_node::raft_node(const raft_settings& settings, raft_disk& disk, raft_ports ports)
-    : settings_(settings), disk_(disk), ports_(std::move(ports)) {}
+    : settings_(settings), disk_(disk), ports_(std::move(ports)) {
+  assert(disk.is_open());
+}
 
 raft_node::~raft_node() = default;
 

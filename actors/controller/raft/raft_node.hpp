@@ -66,7 +66,7 @@ public:
   using milliseconds = std::chrono::milliseconds;
   using answer = std::function<void(agreement, const std::string& result)>;
 
-  /// The caller opens the disk.
+  /// Pre: the disk is open.
   raft_node(const raft_settings& settings, raft_disk& disk, raft_ports ports);
   ~raft_node();
   raft_node(const raft_node&) = delete;

@@ -391,7 +391,7 @@ delayed_count count_open(pointer self) {
 caf::behavior transaction_actor(pointer self, const broker_config& config,
                                 const transaction_parts& parts) {
   make_safe(self);
-  self->state.config = config;
+  self->state.config = transaction_settings_of(config);
   self->state.parts = parts;
   self->set_exit_handler([=](caf::exit_msg& message) {
     self->state.parts.report_inherited(false);

@@ -111,7 +111,7 @@ void copy(pointer self, questions& all, const record_view& half) {
 
 void ask(pointer self, questions& all) {
   all.check.group = all.group;
-  all.check.broker.value = self->state.config.broker_name;
+  all.check.broker = self->state.config.broker;
   all.check.records = byte_block{std::move(all.messages)};
   make_request(self, self->state.parts.broker, caf::infinite, std::move(all.check))
     .then([](const transactions_checked&) {}, [](const caf::error&) {}); // it is asked again
@@ -220,8 +220,8 @@ void ask_due(pointer self) {
   decide_waiting(self);
   auto& state = self->state;
   const auto now = state.parts.clock();
-  const auto longest = std::max<std::chrono::milliseconds>(retention_with_tier(state.config.store),
-                                                           std::chrono::hours{1});
+  const auto longest =
+    std::max<std::chrono::milliseconds>(state.config.retention, std::chrono::hours{1});
   std::map<std::pair<group_name, topic_name>, questions_ptr> groups;
   const auto due = state.table.take_due(now, looked_at_once);
   if (due.size() == looked_at_once) look_later(self, short_rest);
@@ -259,7 +259,7 @@ void look(pointer self, const look_at_open& reminder) {
   if (state.woken != reminder.at) return;
   state.woken.reset();
   if (state.parts.live.has_news()) {
-    state.config = state.parts.live.take();
+    state.config = transaction_settings_of(state.parts.live.take());
     state.table.use_settings(state.config);
   }
   if (std::exchange(state.has_failed, false)) return begin(self);

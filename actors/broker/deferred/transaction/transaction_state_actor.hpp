@@ -14,6 +14,7 @@
 #include "actors/broker/deferred/due_batches.hpp"
 #include "actors/broker/deferred/transaction/transaction_actor.hpp"
 #include "actors/broker/deferred/transaction/transaction_table.hpp"
+#include "actors/rules/retention_time.hpp"
 #include "messages/local_decisions.hpp"
 #include "messages/message_carrier.hpp"
 
@@ -66,10 +67,20 @@ struct note_progress {
   std::deque<unconfirmed_decisions> unconfirmed;
 };
 
+struct transaction_settings : transaction_config {
+  broker_name broker;
+  std::chrono::milliseconds retention{}; ///< the longest, with the tier
+};
+
+inline transaction_settings transaction_settings_of(const broker_config& config) {
+  return {config, {config.broker_name}, retention_with_tier(config.store)};
+}
+
 struct state {
   static inline const char* name = "transactions";
 
-  broker_config config;
+  transaction_settings config;
+
   transaction_parts parts;
   transaction_table table;
   bool has_begun = false;  ///< it is known what the former master has settled

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "config/broker_config.hpp"
+#include "config/transaction_config.hpp"
 #include "messages/admin/open_transactions.hpp"
 #include "messages/codec/half_notes.hpp"
 #include "messages/codec/record.hpp"
@@ -26,13 +26,13 @@ namespace cafmq {
 /// read. Programs know it by the offset of its first place.
 class transaction_table {
 public:
-  explicit transaction_table(const broker_config& config = {}, settled_halves known = {})
+  explicit transaction_table(const transaction_config& config = {}, settled_halves known = {})
       : timeout_(config.transaction_timeout.count()),
         interval_(config.transaction_check_interval.count()), first_(known.halves),
         next_(known.halves), next_note_(known.notes) {}
 
   /// Checks that are scheduled keep their times.
-  void use_settings(const broker_config& config) {
+  void use_settings(const transaction_config& config) {
     timeout_ = config.transaction_timeout.count();
     interval_ = config.transaction_check_interval.count();
   }

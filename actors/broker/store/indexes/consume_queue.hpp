@@ -1,6 +1,7 @@
 #pragma once
 
 #include <caf/expected.hpp>
+#include <cassert>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -85,8 +86,11 @@ public:
   // -- for the writer ----------------------------------------------------------------------------
   /// Calls `observer` once, when the first or the last unit changes next.
   void on_next_change(std::function<void()> observer) { observer_ = std::move(observer); }
-  /// Where the record of the first unit lies. Meaningless for an empty queue.
-  log_position min_position() const { return min_position_; }
+  /// Where the record of the first unit lies. Pre: the queue is not empty.
+  log_position min_position() const {
+    assert(min() < max());
+    return min_position_;
+  }
   /// Adds units, at least one, from `offset` on. Pre: it is `max()`, or the queue is empty: then it
   /// begins there.
   void append(queue_offset offset, std::span<const queue_unit> units);

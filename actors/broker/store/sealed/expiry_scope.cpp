@@ -1,6 +1,7 @@
 #include "actors/broker/store/sealed/expiry_scope.hpp"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/store/tier/tier_location.hpp"
@@ -46,6 +47,7 @@ std::shared_ptr<stored_queue> expiry_scope::current(const store_contents& conten
 void expiry_scope::advance(const store_contents& contents, const stored_queue& queue,
                            const consumer_positions& consumers, const clock_jumps& clock,
                            wall_time_ms now) {
+  assert(next_name_ ? *next_name_ <= queue.name : aging_.at(next_aging_) == queue.name);
   if (!next_name_) return static_cast<void>(++next_aging_);
   const auto& name = queue.name;
   next_name_ = {name.topic, {name.id.value + 1}};

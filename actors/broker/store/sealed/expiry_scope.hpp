@@ -21,7 +21,7 @@ public:
                    const consumer_positions& consumers, wall_time_ms now);
   /// The next queue by name; null at the end of the round.
   std::shared_ptr<stored_queue> current(const store_contents& contents);
-  /// `queue` is what `current` has returned.
+  /// Pre: `queue` is what `current` has returned.
   void advance(const store_contents& contents, const stored_queue& queue,
                const consumer_positions& consumers, const clock_jumps& clock, wall_time_ms now);
 

@@ -1,6 +1,7 @@
 #include "actors/broker/store/sealed/key_table.hpp"
 
 #include <bit>
+#include <cassert>
 #include <cstring>
 #include <memory>
 #include <new>
@@ -41,6 +42,7 @@ void key_table::put(const key_digest& key, queue_offset offset, bool is_expired_
   auto& part = shards_[key[0] % shards_.size()];
   if (part.used * 6 >= part.slots.size() * 5) part.grow();
   auto& place = part.place_of(key);
+  assert(std::bit_cast<std::int64_t>(place.value) <= offset.value);
   const bool is_new = std::bit_cast<std::int64_t>(place.value) == 0;
   if (is_new) ++part.used;
   const std::int64_t value = is_new && is_expired_tombstone ? -1 : offset.value + 1;

@@ -18,7 +18,7 @@ key_digest digest_of_key(std::string_view key, std::int64_t salt);
 /// never needs a second copy of itself.
 class key_table {
 public:
-  /// The last call for a key wins. `is_expired_tombstone` counts only for a key with no other
+  /// Pre: the offsets of a key grow. `is_expired_tombstone` counts only for a key with no other
   /// record.
   void put(const key_digest& key, queue_offset offset, bool is_expired_tombstone);
   /// Empties the table, and visits the offsets to keep, in any order.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/store/binary_search.hpp"
@@ -148,6 +149,7 @@ bool retained_file_writer::add(log_position position, std::span<const std::uint8
   const auto checked = check_record(bytes, body_check::crc);
   const auto& record = checked.record;
   if (checked.kind != record_kind::valid || record.position != position) return false;
+  assert(entries_.empty() || entries_.back().unit.position < position);
   record_keys_.clear();
   const auto place =
     dispatch(record, delays_, java_hash("#", java_hash(record.topic)), &record_keys_);

@@ -88,7 +88,7 @@ public:
   explicit retained_file_writer(const delay_levels& delays) : delays_(delays) {}
 
   /// Returns false, and adds nothing, unless `bytes` begin with an intact record at `position`.
-  /// Callers add them by position.
+  /// Pre: positions grow.
   bool add(log_position position, std::span<const std::uint8_t> bytes);
   bool empty() const { return entries_.empty(); }
   std::int64_t record_bytes() const { return std::ssize(records_); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <utility>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
@@ -70,6 +71,8 @@ range_scan::range_scan(const tier_range& range, const delay_levels& delays, wall
     : extent_{{INT64_MAX}, {0}, range.name, time_max}, time_max_(time_max), index_(range, delays) {}
 
 std::optional<frame_address> range_scan::add(std::int64_t number, std::string_view object) {
+  assert(number > last_number_);
+  last_number_ = number;
   return for_each_block(extent_.object_name(number), object,
                         [&](const frame_address& address, const tier_frame& frame) {
                           if (!frame.records.empty()) add_block(number, address, frame);

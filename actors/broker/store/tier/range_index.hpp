@@ -37,7 +37,7 @@ public:
   /// It needs the name of `range`, and its length for the size of the index.
   range_scan(const tier_range& range, const delay_levels& delays, wall_time_ms time_max);
 
-  /// Returns its first corrupt part. Objects come in the order of their numbers.
+  /// Returns its first corrupt part. Pre: the numbers grow.
   std::optional<frame_address> add(std::int64_t number, std::string_view object);
 
   /// From the first record to behind the last. Only its positions and times are set.
@@ -50,6 +50,7 @@ private:
 
   tier_range extent_;
   wall_time_ms time_max_;
+  std::int64_t last_number_ = -1;
   range_index index_;
   range_index::section_map sections_;
   std::map<local_queue, tier_queue> queues_;

@@ -1,6 +1,7 @@
 #include "actors/broker/store/tier/tier_monitor.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "actors/broker/store/tier/tier_health.hpp"
 #include "messages/duration_text.hpp"
@@ -47,6 +48,7 @@ bool tier_monitor::is_behind() const {
 }
 
 bool tier_monitor::confirm() {
+  assert(is_located_);
   if (check_.time - checked_at_ < recent_check) return true;
   if (!running_since_) start_check();
   return false;

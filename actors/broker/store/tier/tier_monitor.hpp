@@ -36,7 +36,7 @@ public:
   /// By the last check.
   bool is_located() const { return is_located_; }
   bool is_unused() const { return is_unused_; }
-  /// Whether that was a moment ago. If not, it starts another. For a tier that is located.
+  /// Whether that was a moment ago. If not, it starts another. Pre: it is located.
   bool confirm();
 
 private:

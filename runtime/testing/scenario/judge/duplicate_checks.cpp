@@ -1,5 +1,6 @@
 // The checks for messages that are stored or delivered more than once.
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <set>
 #include <vector>
@@ -32,8 +33,9 @@ public:
   explicit copy_rules(const evidence& seen)
       : seen_(seen), calendar_(seen.run), outages_(outages_of(seen.of, seen.run)) {}
 
-  /// Empty if the message has more copies than the faults explain. For one with several.
+  /// Empty if the message has more copies than the faults explain. Pre: it has several.
   std::vector<allowance> explain(const message_fate& message) const {
+    assert(message.stored_on.size() > 1);
     const auto brokers = receivers_of(message);
     std::vector<allowance> reasons;
     const bool is_grpc = uses_grpc(client_of(message));

@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/judge/pop_rules.hpp"
 
 #include <algorithm>
+#include <cassert>
 
 #include "runtime/testing/scenario/judge/evidence.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
@@ -35,6 +36,7 @@ bool takes_saved_pops(const step& one) {
 
 pop_fate fate_of_pop(const event& pop, const std::string& group, const story& of,
                      const chronicle& run) {
+  assert(pop.what == happening::begun);
   constexpr auto reset_time = 3s; // a reset waits for the group's consumers
   const auto resets = [&](const step& one) {
     return one.what == deed::replay && one.at + reset_time >= pop.at

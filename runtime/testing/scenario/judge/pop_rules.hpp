@@ -13,7 +13,7 @@ enum class pop_fate : std::uint8_t {
   saved,     ///< its message must not expire
 };
 
-/// `pop` is the `begun` event of a pop consumer of `group` in `run`.
+/// Pre: `pop` is the `begun` event of a pop consumer of `group` in `run`.
 pop_fate fate_of_pop(const event& pop, const std::string& group, const story& of,
                      const chronicle& run);
 

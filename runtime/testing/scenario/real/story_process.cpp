@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/real/story_process.hpp"
 
 #include <array>
+#include <cassert>
 #include <cerrno>
 #include <csignal>
 #include <fcntl.h>
@@ -71,6 +72,7 @@ bool story_process::is_running() {
 }
 
 std::string story_process::ending() const {
+  assert(has_ended_);
   if (WIFSIGNALED(status_)) return "by signal " + std::to_string(WTERMSIG(status_));
   return "with exit code " + std::to_string(WEXITSTATUS(status_));
 }

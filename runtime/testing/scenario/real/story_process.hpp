@@ -33,7 +33,7 @@ public:
   int end_signal() const { return ended_; }
   /// Asks the system each time; cheap.
   bool is_running();
-  /// How it ended, in words: `with exit code 1`. Meaningless while it runs.
+  /// How it ended, in words: `with exit code 1`. Pre: it has ended.
   std::string ending() const;
   /// The same as a shell has it.
   int exit_code() const;

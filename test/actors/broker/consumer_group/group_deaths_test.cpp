@@ -3,6 +3,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
+#include "config/broker_config.hpp"
 #include "messages/groups.hpp"
 #include "support/deterministic_system.hpp"
 
@@ -18,7 +19,7 @@ TEST_CASE("C15 consumer_group: a hundred histories of deaths leave every queue w
     auto chance = system.random();
     auto host = system.spawn_probe();
     auto nobody = system.spawn_probe();
-    auto group = spawn_consumer_group(system.system(), broker_config{},
+    auto group = spawn_consumer_group(system.system(), consumer_group_settings_of(broker_config{}),
                                       {{"g"},
                                        {},
                                        nobody.as<metadata_store_handle>(),

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "actors/broker/consumer_group/group_membership.hpp"
+#include "config/broker_config.hpp"
 #include "messages/choosing_members.hpp"
 #include "messages/errors.hpp"
 

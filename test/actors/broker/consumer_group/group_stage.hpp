@@ -8,6 +8,7 @@
 
 #include "actors/broker/consumer_group/consumer_group_actor.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
+#include "config/broker_config.hpp"
 #include "messages/groups.hpp"
 #include "messages/local_join.hpp"
 #include "support/deterministic_system.hpp"
@@ -43,7 +44,7 @@ struct group_stage {
   consumer_group_handle start(const std::string& name, std::vector<queue_owner> owners = {}) {
     auto stored = system.ask<group_progress>(metadata, load_offsets{{name}});
     auto result =
-      spawn_consumer_group(system.system(), config,
+      spawn_consumer_group(system.system(), consumer_group_settings_of(config),
                            {{name},
                             stored->offsets,
                             metadata,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/broker/consumer_group/progress_machine.hpp"
+#include "config/broker_config.hpp"
 
 namespace cafmq::test {
 
@@ -50,7 +51,8 @@ struct progress_fixture {
     machine.confirm_grants(saved.grants);
   }
   void fail_over() {
-    machine = progress_machine({}, {"g"}, facts(), saved.offsets, saved.owners, saved.resets, now);
+    machine = progress_machine(consumer_group_settings_of({}), {"g"}, facts(), saved.offsets,
+                               saved.owners, saved.resets, now);
     saved.grants = 0;
   }
   static join_consumer_group join_request(const client_id& client, bool chooses = true) {

@@ -17,7 +17,7 @@ struct source_stage {
     log_source_parts parts;
     parts.view = store.store->view();
     parts.cold_reader = spawn_cold_reader(system.system(), placement::shared_thread, parts.view);
-    source = spawn_log_source(system.system(), config, std::move(parts));
+    source = spawn_log_source(system.system(), replica_settings_of(config), std::move(parts));
   }
   simulation::pending<followed_log> follow(std::int64_t reign) {
     follow_log request;
