@@ -168,8 +168,10 @@ void add_transactions(field_builder<broker_config>& f) {
 void add_replication(field_builder<broker_config>& f) {
   using config = broker_config;
   f.choice("brokerRole", &config::broker_role, {"ASYNC_MASTER", "SYNC_MASTER", "SLAVE"},
-           "ASYNC_MASTER acknowledges a send when it has stored the message, SYNC_MASTER when a "
-           "slave has it, too. SLAVE replicates the master of the same brokerName.");
+           "ASYNC_MASTER acknowledges a send when it has stored the message, so a failover can "
+           "lose it. SYNC_MASTER waits for minInSyncReplicas replicas. SLAVE replicates the master "
+           "of the same brokerName. With controllerAddr, the default is SYNC_MASTER.",
+           &config::role);
   f.addresses("controllerAddr", &config::controller_addr,
               "The controllers, which elect the master. Empty: the broker with brokerId 0 is the "
               "master, and there is no automatic failover.");
@@ -198,9 +200,9 @@ void add_replication(field_builder<broker_config>& f) {
            0, 100,
            "slaveReadEnable: a consumer is far behind when the log between it and the newest "
            "message exceeds this share of the RAM.");
-  f.number("minInSyncReplicas", &config::min_in_sync_replicas, "replicas", 1, 16,
+  f.number("minInSyncReplicas", &config::min_in_sync_replicas, "replicas", 0, 16,
            "SYNC_MASTER: SEND_OK requires this many replicas, the master included. With fewer in "
-           "sync, sends are refused.");
+           "sync, sends are refused. 0: a majority of the replicas, and at least two.");
   f.flag("allAckInSyncStateSet", &config::all_ack_in_sync_state_set,
          "SYNC_MASTER with controllers: SEND_OK waits for all in-sync replicas, not only for "
          "minInSyncReplicas of them. One slow slave then delays every send.");

@@ -17,7 +17,7 @@ struct controller_config {
   std::vector<std::string> controller_peers;
   /// Which of them this one is, from 1 on.
   std::int64_t controller_id = 1;
-  /// Where it keeps what was decided; empty keeps it in memory.
+  /// Where it keeps what was decided. Empty: as `node_config::in_memory` says.
   std::string controller_store_path;
   /// A master that was not heard of for so long has lost its office.
   std::chrono::milliseconds master_lease{2'000};
@@ -29,7 +29,8 @@ struct controller_config {
   /// With an empty disk it waits until running controllers add it, and ignores `controller_peers`.
   bool joins = false;
   /// A broker name that the controllers do not know gets a master when so many replicas run.
-  std::int32_t initial_replicas = 1;
+  /// 0: when no replica with messages can be missing, as far as the running nodes tell.
+  std::int32_t initial_replicas = 0;
   /// Planned switchovers spread the masters of several broker names over the machines.
   bool balance_masters = false;
 };

@@ -115,15 +115,17 @@ public:
     table_.back().choices = std::move(choices);
   }
 
-  /// An enumeration whose values are 0, 1, ... in the order of `choices`.
+  /// An enumeration whose values are 0, 1, ... in the order of `choices`. `in_force`: reads it, if
+  /// its default depends on other fields.
   template <class Enum, class Part>
   void choice(std::string_view key, Enum Part::*member, std::vector<std::string> choices,
-              std::string_view sentence) {
+              std::string_view sentence, Enum (Part::*in_force)() const = nullptr) {
     auto& field = add(key, field_kind::choice, sentence);
     field.choices = choices;
-    field.get = [owner = owner_, member, choices](const settings& from) {
+    field.get = [owner = owner_, member, choices, in_force](const settings& from) {
+      const Part& part = owner(const_cast<settings&>(from));
       return config_value{
-        choices[static_cast<std::size_t>(owner(const_cast<settings&>(from)).*member)]};
+        choices[static_cast<std::size_t>(in_force ? (part.*in_force)() : part.*member)]};
     };
     field.set = [owner = owner_, member, choices](settings& to, const config_value& value) {
       for (std::size_t i = 0; i < choices.size(); ++i)

@@ -20,6 +20,9 @@ void add_node_fields(std::vector<config_field>& table) {
            "How many microseconds a master and its slaves poll for each other before they sleep, "
            "while a single send is replicated. 0 is off. It is always off under a CPU quota of "
            "less than two cores.");
+  f.flag("inMemory", &node_config::in_memory,
+         "A broker, controller or name server without a path keeps its data in memory, and loses "
+         "it when it stops.");
   f.number(
     "sendTimeoutMs", &node_config::send_timeout, "ms", 0, day_ms,
     "How long producers wait for a send; clients default to 3000. Older sends are dropped, "
@@ -112,7 +115,8 @@ void add_name_server_fields(std::vector<config_field>& table) {
            "Maximum number of clients to which route changes are pushed; further clients poll.");
   f.text("kvConfigPath", &config::kv_config_path,
          "The file of the key-value configuration. Empty: config/kvConfig.json in the store of "
-         "this node's broker; without one, the configuration is lost at a restart.");
+         "this node's broker; else kvConfig.json in the store of its controller, or in "
+         "cafmq-data/namesrv-PORT.");
   f.flag("orderMessageEnable", &config::order_message_enable,
          "Whether producers send to the queues that mqadmin updateOrderConf has set for a topic.");
   f.number("proxyListenPort", &config::proxy_listen_port, "", 0, 65'535,
@@ -140,8 +144,8 @@ void add_controller_fields(std::vector<config_field>& table) {
          "With an empty controllerStorePath, it waits for cafmq cluster controller add and does "
          "not start a new set. It then needs no controllerPeers, and an unused controllerId.");
   f.text("controllerStorePath", &config::controller_store_path,
-         "The directory for the controller's Raft log. Empty: the state is kept in memory only, "
-         "and is lost at a restart.");
+         "The directory for the controller's Raft log. Empty: cafmq-data/controller-PORT in the "
+         "working directory.");
   f.number("masterLease", &config::master_lease, "ms", 100, day_ms,
            "A master that is silent for this time is replaced by a slave. A master whose process "
            "exits is replaced at once.");
@@ -149,10 +153,10 @@ void add_controller_fields(std::vector<config_field>& table) {
            "When the controller leader is silent for this time, the others elect a new one.");
   f.number("heartbeatInterval", &config::heartbeat_interval, "ms", 10, day_ms,
            "How often the controller leader sends heartbeats to the others.");
-  f.number("initialReplicas", &config::initial_replicas, "", 1, 100,
+  f.number("initialReplicas", &config::initial_replicas, "", 0, 100,
            "A broker name that the controllers do not know gets its first master when this many "
-           "replicas run. Set it to their number: then controllers that have lost their state "
-           "elect no empty replica while the one with the messages is down.");
+           "replicas run. 0: empty replicas wait until minInSyncReplicas of them run, and in a new "
+           "cluster also for all controllers and for replicas with lower ids.");
   f.flag("balanceMasters", &config::balance_masters,
          "Spreads the masters of several broker names evenly over the machines, by planned "
          "switchovers. A master that an operator has promoted stays. Set it on all controllers.");

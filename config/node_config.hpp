@@ -82,6 +82,8 @@ struct node_config {
   std::uint32_t busy_poll_micros = 200;
   /// How long producers wait. Trades refusals under overload for timely responses; 0: off.
   std::chrono::milliseconds send_timeout{0};
+  /// A role without a path keeps its data in memory, and not in `cafmq-data`.
+  bool in_memory = false;
 };
 
 } // namespace cafmq

@@ -60,6 +60,10 @@ enum class bug : std::uint8_t {
   delete_unconfirmed,      ///< a topic's messages go before the deletion is confirmed, for good
   expire_unconfirmed,      ///< retention follows changes that a failover can still undo
   ignore_recall,           ///< a recall is confirmed, and its timer is delivered
+  confirm_unsynced_copy,   ///< a slave confirms records that it has not synced
+  count_unsynced_master,   ///< a master counts itself in the quorum before it has synced
+  elect_older_copy,        ///< an election ignores how far the log is known to be acknowledged
+  take_corruption_for_edit, ///< a metadata file that fails its checksum overrules the log
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

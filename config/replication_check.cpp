@@ -105,7 +105,7 @@ void check_replication(const broker_config& broker, fault_list& faults) {
   else if (!broker.async_learner)
     check_id(broker, faults);
   check_site(broker, faults);
-  if (broker.min_in_sync_replicas > 1 && broker.broker_role == broker_role_type::async_master)
+  if (broker.min_in_sync_replicas > 1 && broker.role() == broker_role_type::async_master)
     faults.add(
       "broker.minInSyncReplicas",
       "is above 1, but an ASYNC_MASTER waits for no replica; set broker.brokerRole to SYNC_MASTER");

@@ -53,8 +53,7 @@ inline settings as_settings(const node_config& node) {
   return values;
 }
 
-/// All roles in one process, as `cafmq standalone` runs them: a name server, and a broker with its
-/// store in memory.
+/// All roles in one process, as `cafmq standalone` runs them: a name server and a broker.
 inline settings standalone_settings() {
   settings result;
   result.sections = {"node", "namesrv", "broker", "store", "console", "client"};

@@ -52,9 +52,9 @@ struct tier_config {
 
 /// A broker's store. JSON section `store`, keys as in RocketMQ's MessageStoreConfig.
 struct store_config : retention_config, tier_config {
-  /// Where it lives; empty keeps it in memory.
+  /// Where it lives. Empty: as `node_config::in_memory` says.
   std::string store_path_root_dir;
-  flush_disk_type flush_disk = flush_disk_type::async_flush;
+  flush_disk_type flush_disk = flush_disk_type::sync_flush;
   /// File sizes in bytes. A store must be reopened with the sizes it was written with.
   std::int64_t mapped_file_size_commit_log = 1'073'741'824;
   std::int64_t mapped_file_size_consume_queue = 6'000'000; ///< a multiple of 20

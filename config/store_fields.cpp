@@ -8,8 +8,7 @@ using config = store_config;
 
 void add_files(field_builder<config>& f) {
   f.text("storePathRootDir", &config::store_path_root_dir,
-         "The store's directory. Empty: messages are kept in memory only, and are lost when the "
-         "broker stops.");
+         "The store's directory. Empty: cafmq-data/broker-PORT in the working directory.");
   f.number("mappedFileSizeCommitLog", &config::mapped_file_size_commit_log, "bytes", 4'096, tib,
            "Size of a commit log file. It cannot be changed for an existing store.");
   f.number("mappedFileSizeConsumeQueue", &config::mapped_file_size_consume_queue, "bytes", 20,
@@ -28,9 +27,10 @@ void add_files(field_builder<config>& f) {
 }
 
 void add_flushing(field_builder<config>& f) {
-  f.choice("flushDiskType", &config::flush_disk, {"SYNC_FLUSH", "ASYNC_FLUSH"},
-           "SYNC_FLUSH acknowledges a send when it is on disk, ASYNC_FLUSH when it is in the page "
-           "cache: faster, but a power failure can lose the newest messages.");
+  f.choice(
+    "flushDiskType", &config::flush_disk, {"SYNC_FLUSH", "ASYNC_FLUSH"},
+    "SYNC_FLUSH acknowledges a send when it is on disk, on the slaves too. ASYNC_FLUSH does when "
+    "it is in the page cache: faster, but a power failure can lose the newest messages.");
   f.number("flushIntervalCommitLog", &config::flush_interval_commit_log, "ms", 1, day_ms,
            "ASYNC_FLUSH: how often the log is synced.");
   f.number("flushCommitLogLeastPages", &config::flush_commit_log_least_pages, "pages", 0, 1'000'000,

@@ -60,6 +60,8 @@ struct begin_copy {
   std::vector<topic_deletion> deletions;
   /// The master has what is removed, or has let it expire, so it is not set aside.
   bool is_redundant = false;
+  /// What is removed may have been acknowledged, although this replica has not heard so.
+  bool may_be_acknowledged = false;
 };
 
 /// The next piece of the copy. Answer: `copy_appended`. Errors: store_corrupt, when it does not fit
@@ -70,6 +72,7 @@ struct append_copy {
 
 struct copy_appended {
   log_position end;
+  bool awaits_sync = false; ///< the master may count on it only after `sync_log`
 };
 
 /// How far the copies are. Waiting sends that they have are answered.
@@ -78,15 +81,23 @@ struct copies_advanced {
   bool has_copies = false; ///< false: there is none to wait for
   /// The master and the slaves that sends wait for.
   std::int32_t replicas = 1;
+  /// all_copies: the slaves alone are a quorum for everything before. `copied` counts on the
+  /// master.
+  log_position copied_by_slaves{};
+  std::int32_t replicas_min = 1; ///< that an acknowledgement needs, by the number of replicas
 };
 
 /// Sent once by the log source: it wants `log_grown` from now on.
 struct watch_log {};
 
-/// There are new records before `end`, and they can be copied.
+/// There are new records before `end`.
 struct log_grown {
   log_position end;
   std::vector<topic_deletion> deletions{}; ///< that were made just now
+  std::int64_t withheld_bytes = 0; ///< at the end: slaves get them only when they are synced here
+  bool wants_sync = false;         ///< as in `log_piece`
+
+  bool operator==(const log_grown&) const = default;
 };
 
 /// Asked by the others. Answer: `log_extent`.
@@ -117,6 +128,7 @@ struct require_copies {
   bool may_serve = true;           ///< false: this broker does not lead, and lets nobody follow it
   std::vector<replica_set> sets{}; ///< all_copies: a record needs the write quorum of each
   log_position epoch_start{};
+  std::size_t known_replicas = 0; ///< all_copies: those that the controllers have recorded
 };
 
 /// The source to the duty keeper: these slaves have caught up, or are too far behind now.
@@ -156,7 +168,8 @@ struct follow_member {
   std::string address;
   std::int64_t reign = 0;
   follow_mode mode = follow_mode::follow;
-  bool may_discard = false; ///< the operator has decided against this replica's messages
+  bool may_discard = false;        ///< the operator has decided against this replica's messages
+  std::int64_t doubtful_epoch = 0; ///< as in `registered_reign`
 };
 
 struct stop_following {};

@@ -26,6 +26,7 @@ struct log_extent {
   /// Producers may have had SEND_OK for all before this.
   log_position acknowledged{};
   bool has_messages = true; ///< false: only metadata, or nothing.
+  log_position synced{};
 
   bool operator==(const log_extent&) const = default;
 };

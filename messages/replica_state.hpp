@@ -40,7 +40,7 @@ struct replica_standing {
   bool is_verified = true;
   bool is_master = false;
   std::map<std::int64_t, std::string> peers{}; ///< the other replicas that its store has known
-  bool is_restored = false; ///< it is not verified, and knows that its store is an old copy
+  bool is_restored = false; ///< it is not verified, and its store is known to be an old copy
 
   bool operator==(const replica_standing&) const = default;
 };
@@ -65,6 +65,8 @@ struct replica_condition {
   std::vector<std::int64_t> reachable{}; ///< the replicas that have answered its last probe
   epoch_fence fence{};                   ///< it has obeyed this one, and `tip` is from afterwards
   std::int32_t name_servers = 0;         ///< that reach it
+  log_tip acknowledged{};                ///< as far as it knows
+  log_tip stable{}; ///< acknowledged and synced, so that no crash or successor takes it back
 };
 CAFMQ_WIRE(replica_condition)
 
@@ -99,6 +101,7 @@ struct replica_directive {
   bool may_discard = false;  ///< a slave may set aside acknowledged messages that its master lacks
   bool wants_probes = false; ///< the master has a fault: who can reach whom?
   epoch_fence fence{};
+  std::int64_t doubtful_epoch = 0; ///< as in `registered_reign`
 };
 CAFMQ_WIRE(replica_directive)
 

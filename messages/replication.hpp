@@ -48,9 +48,10 @@ struct followed_log {
 };
 CAFMQ_WIRE(followed_log)
 
-/// Asks for the log from `from` on, and says with it that everything before is copied. Without news
-/// the answer waits, up to `suspend`. Answer: `log_piece`. Errors: is_slave, when the other one
-/// does not lead in this reign, or does not know the member; message_not_found, when the log begins
+/// Asks for the log from `from` on, or from the end of the last piece, and says with it that
+/// everything before `from` is copied, and synced if the pieces ask for that. Without news the
+/// answer waits, up to `suspend`. Answer: `log_piece`. Errors: is_slave, when the other one does
+/// not lead in this reign, or does not know the member; message_not_found, when the log begins
 /// later.
 struct copy_log {
   std::int64_t member = 0;
@@ -70,6 +71,7 @@ struct log_piece {
   log_position confirmed;
   bool is_damaged = false;                 ///< `bytes` cannot be read as records
   std::vector<topic_deletion> deletions{}; ///< new ones
+  bool wants_sync = false; ///< the master has SYNC_FLUSH, so it counts only what is on disk
 };
 CAFMQ_WIRE(log_piece)
 

@@ -19,6 +19,7 @@ struct send_receipt {
   /// Of the second message and the following ones, where the broker has named them: over RocketMQ's
   /// protocol it adds properties, so the sender does not know the sizes.
   std::vector<log_position> later_positions{};
+  std::int64_t commit_micros = 0; ///< how long it has waited for disks and replicas
 };
 CAFMQ_WIRE(send_receipt)
 

@@ -23,8 +23,7 @@ struct site_replica {
   bool is_master = false;
   std::int64_t epoch = 0; ///< the newest master epoch that it knows
   log_position log_end{};
-  std::int32_t replicas_min = 1;            ///< minInSyncReplicas, as it is in force
-  std::int32_t configured_replicas_min = 1; ///< and as its file has it
+  std::int32_t replicas_min = 1; ///< minInSyncReplicas, as it is in force
   /// A learner has all that was confirmed up to so long ago; -1: it has copied nothing yet.
   std::int64_t lag_ms = -1;
   std::int64_t lag_bytes = -1;    ///< likewise

@@ -35,9 +35,14 @@ struct get_store_status {};
 
 /// To the commit log: everything that was stored until now is to reach the disk, before something
 /// else does that counts on it. Answer: `log_synced`. Error: service_not_available.
-struct sync_log {};
+struct sync_log {
+  log_position until{INT64_MAX}; ///< it need not wait for later records
+  bool only_if_required = false; ///< by flushDiskType; else what is written counts
+};
 
-struct log_synced {};
+struct log_synced {
+  log_position end{}; ///< all before it is on disk
+};
 
 /// The broker deletes a topic: its queue files go, its records stay in the log until retention.
 /// Answer: `queues_removed`.
@@ -159,7 +164,9 @@ struct sync_files {
   std::shared_ptr<const flush_job> job;
 };
 
-struct files_synced {};
+struct files_synced {
+  bool is_log_only = false; ///< as in `flush_job`
+};
 
 /// The commit log's reminders to itself.
 struct commit_burst {};

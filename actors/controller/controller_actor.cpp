@@ -87,6 +87,13 @@ void begin_due_reigns(controller_pointer self) {
   auto& state = self->state;
   if (state.led_term == 0) return;
   if (state.parts->clock) state.course->set_wall_time(state.parts->clock());
+  election::controller_count controllers{std::ssize(state.generation.members),
+                                         std::ssize(state.generation.members) - 1};
+  for (const auto& member : state.generation.members)
+    if (const auto peer = state.peers.find(member.address);
+        peer != state.peers.end() && peer->second.handle)
+      --controllers.absent;
+  state.course->set_controllers(controllers);
   for (const auto& next : state.course->due(self->clock().now()))
     begin(self, next, [](const caf::expected<reign>&) {});
   for (const auto& [broker, order] : state.course->due_switchovers(self->clock().now()))
@@ -301,9 +308,11 @@ caf::result<reign> forget(controller_pointer self, const forget_reign& wish) {
   if (!state.course->forget(wish.broker, self->clock().now())) {
     const auto running = state.course->without_stopped(wish.broker, self->clock().now());
     if (!running)
-      return make_error(errc::invalid_parameter,
-                        "a replica of " + wish.broker.value
-                          + " may be running; stop it, and repeat the command");
+      return make_error(
+        errc::invalid_parameter,
+        "a replica of " + wish.broker.value
+          + " may be running, or is stopped but still needed for minInSyncReplicas; stop it, or "
+            "add a replica or lower that setting, and repeat the command");
     command = *running;
   }
   auto promise = self->make_response_promise<reign>();

@@ -35,7 +35,7 @@ void observe_replicas(controller_state& state, time_point now) {
       if (!one.is_running || member == state.members.end()) continue;
       replica.process = member->second.report.life;
       replica.is_healthy =
-        one.fault == replica_fault::none && reign_course::is_intact(agreed, member->second.report);
+        one.fault == replica_fault::none && election::is_intact(agreed, member->second.report);
     }
   }
   state.balance.schedule.observe(std::move(cluster), now);

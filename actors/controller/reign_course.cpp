@@ -2,71 +2,42 @@
 
 #include <algorithm>
 #include <cassert>
-#include <tuple>
 #include <utility>
 
-#include "actors/rules/force_command.hpp"
-#include "messages/codec/metadata_json.hpp"
+#include "actors/controller/handover_rule.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/errors.hpp"
 
 namespace cafmq {
 
 namespace {
 
-/// As long as a master without controllers waits for its slaves.
-constexpr std::chrono::seconds missing_patience{30};
+/// A controller that was suspended for longer begins all waits again.
+constexpr std::chrono::seconds suspension_min{5};
 
-bool has_log(const report_member& one) {
-  return one.epoch > 0 || one.last_epoch.number > 0 || one.log_end.value > 0;
+bool has_all_confirmed(const registered_reign& agreed, const election::replica& one) {
+  return !election::may_lack_end(agreed, one.report) && !one.standing.is_restored
+         && (agreed.waits_for_copies || agreed.reign.master == one.report.member);
 }
 
-/// Null: it was not in sync.
-const std::string* copy_in(const registered_reign& agreed, std::int64_t member) {
-  const auto& members = agreed.reign.in_sync;
-  const auto found = std::ranges::lower_bound(members, member);
-  if (found == members.end() || *found != member) return nullptr;
-  const auto place = static_cast<std::size_t>(found - members.begin());
-  return place < agreed.copy_ids.size() ? &agreed.copy_ids[place] : nullptr;
-}
-
-/// It was in sync with this very disk. A power cut may have taken messages since.
-bool has_its_disk(const registered_reign& agreed, const report_member& one) {
-  const auto* copy = copy_in(agreed, one.member);
-  return copy != nullptr && is_same_store(*copy, one.copy_id);
-}
-
-/// Where copies are not waited for, nobody has all messages for certain, and the longest log is the
-/// best.
-bool is_in_sync_still(const registered_reign& agreed, const report_member& one) {
-  const auto* copy = copy_in(agreed, one.member);
-  return copy != nullptr
-         && (agreed.waits_for_copies ? *copy == one.copy_id : is_same_store(*copy, one.copy_id));
-}
-
-/// Its machine has lost its power since it was in sync, and the log perhaps its end.
-bool may_lack_end(const registered_reign& agreed, const report_member& one) {
-  const auto* copy = copy_in(agreed, one.member);
-  return copy == nullptr || *copy != one.copy_id;
-}
-
-bool has_all_confirmed(const registered_reign& agreed, const report_member& one,
-                       const replica_standing& standing) {
-  return !may_lack_end(agreed, one) && !standing.is_restored
-         && (agreed.waits_for_copies || agreed.reign.master == one.member);
-}
-
-std::string list(const std::vector<std::int64_t>& members) {
-  std::string result;
-  for (const auto one : members)
-    result += (result.empty() ? "" : ", ") + std::to_string(one);
-  return result;
+/// Who was in sync has everything until the new master acknowledges without it, living or not. So
+/// the next reign is safe, too, when this master dies before its first message.
+void keep_in_sync(const registered_reign& former, const election::observations& name,
+                  registered_reign& next) {
+  for (std::size_t i = 0; i < former.reign.in_sync.size() && i < former.copy_ids.size(); ++i) {
+    const auto id = former.reign.in_sync[i];
+    const auto found = name.members.find(id);
+    const bool is_cut =
+      found != name.members.end() && found->second.report.copy_id != former.copy_ids[i];
+    if (id == next.reign.master || is_cut) continue;
+    const auto place =
+      std::ranges::lower_bound(next.reign.in_sync, id) - next.reign.in_sync.begin();
+    next.reign.in_sync.insert(next.reign.in_sync.begin() + place, id);
+    next.copy_ids.insert(next.copy_ids.begin() + place, former.copy_ids[i]);
+  }
 }
 
 } // namespace
-
-bool reign_course::is_longer(const report_member& one, const report_member& other) {
-  return std::tuple{one.last_epoch.number, one.log_end.value}
-         > std::tuple{other.last_epoch.number, other.log_end.value};
-}
 
 void reign_course::begin(time_point now) {
   began_ = now;
@@ -76,8 +47,7 @@ void reign_course::begin(time_point now) {
 }
 
 void reign_course::note_running(time_point now) {
-  if (now - std::exchange(ran_, now)
-      > std::max<milliseconds>(2 * rules_.lease, missing_patience / 6))
+  if (now - std::exchange(ran_, now) > std::max<milliseconds>(2 * rules_.lease, suspension_min))
     began_ = now;
 }
 
@@ -91,13 +61,15 @@ void reign_course::hear(const report_replica& whole, time_point now) {
   if (std::max({report.epoch, report.last_epoch.number, whole.condition.newest_epoch})
       >= master_epoch_max)
     return;
-  member_state one{report, now, now, whole.standing, whole.condition};
-  auto& name = names_.try_emplace(report.broker, name_state{{}, now, began_}).first->second;
+  election::replica one{report, now, now, whole.standing, whole.condition};
+  auto& name = names_.try_emplace(report.broker, name_state{{{}, now, began_}}).first->second;
   compare_reach(one, name, now);
   const auto condition = one.condition;
   const auto known = name.members.find(report.member);
   if (known != name.members.end() && known->second.report.life == report.life)
     one.since = known->second.since;
+  if (is_older_copy(one, known == name.members.end() ? nullptr : &known->second))
+    one.standing.is_restored = true;
   // A new leader has missed the beginning of a fault, and all that it hears is news. So it leaves
   // only the time for the probes.
   const auto noticed = now - began_ < rules_.lease / 2 ? now - rules_.lease / 4 : now;
@@ -112,6 +84,7 @@ void reign_course::hear(const report_replica& whole, time_point now) {
   if (condition.fence.epoch == agreed->reign.epoch) open_fence(*agreed, name, now);
   if (agreed->reign.master != report.member || agreed->master_life != report.life) return;
   name.master_heard = now;
+  if (agreed->waits_for_copies) name.acknowledged = condition.acknowledged;
   if (condition.fault == replica_fault::none) {
     name.faulty_since.reset();
   } else if (!name.faulty_since) {
@@ -119,6 +92,40 @@ void reign_course::hear(const report_replica& whole, time_point now) {
     name.needs_record = true;
     changed_.insert(report.broker);
   }
+}
+
+/// D24: a store that has been rolled back would vote as if it had lost nothing. It is known by a
+/// log that ends before what the same store has reported as stable.
+bool reign_course::is_older_copy(const election::replica& one,
+                                 const election::replica* earlier) const {
+  const auto& report = one.report;
+  const auto* agreed = agreed_.find(report.broker);
+  if (one.standing.is_verified || agreed == nullptr || !agreed->waits_for_copies
+      || !election::has_its_disk(*agreed, report) || planted(bug::elect_older_copy))
+    return false;
+  if (earlier != nullptr && earlier->standing.is_verified)
+    return one.condition.tip < earlier->condition.stable;
+  if (earlier != nullptr && earlier->standing.is_restored && earlier->report.life == report.life)
+    return true;
+  const auto recorded = agreed_.replicas_of(report.broker).stable;
+  const auto stable = recorded.find(report.member);
+  return stable != recorded.end() && one.condition.tip < stable->second;
+}
+
+/// Replicas report at different moments, so one report may only be newer than the others.
+void reign_course::compare_reach(election::replica& one, const name_state& name,
+                                 time_point now) const {
+  if (std::ranges::none_of(name.members, [&](const auto& other) {
+        return other.first != one.report.member && lives(other.second, now)
+               && is_outreached(one.condition, other.second.condition);
+      }))
+    return;
+  const auto known = name.members.find(one.report.member);
+  one.outreached_since =
+    known == name.members.end() ? now : known->second.outreached_since.value_or(now);
+  if (now - *one.outreached_since >= rules_.lease / 5
+      && severity_of(one.condition.fault) < severity_of(replica_fault::unreachable))
+    one.condition.fault = replica_fault::unreachable;
 }
 
 void reign_course::lose(const broker_name& broker, std::int64_t member) {
@@ -140,235 +147,133 @@ std::vector<std::int64_t> reign_course::gone(const broker_name& broker, time_poi
   return result;
 }
 
-bool reign_course::is_intact(const registered_reign& agreed, const report_member& one) {
-  return is_in_sync_still(agreed, one);
+election::facts reign_course::facts_of(const broker_name& broker, const name_state& name,
+                                       time_point now) const {
+  return {broker,
+          agreed_.find(broker),
+          agreed_.replicas_of(broker),
+          name,
+          rules_,
+          now,
+          began_,
+          agreed_.all().empty(),
+          controllers_};
 }
 
-/// Two clocks may run differently fast.
-reign_course::milliseconds reign_course::lease_margin() const { return rules_.lease / 20; }
-
-/// The process that had the office, or it can only acknowledge what its successor has.
-bool reign_course::has_ended(const registered_reign& agreed, const name_state& name,
-                             time_point now) const {
-  const auto found = name.members.find(agreed.reign.master);
-  if (found == name.members.end())
-    return agreed.waits_for_copies && now >= began_ + rules_.lease / 2; // it would have reported
-  const auto& master = found->second;
-  // From the same disk, which one process has at a time.
-  if (master.report.life != agreed.master_life) return has_its_disk(agreed, master.report);
-  return master.is_lost && agreed.waits_for_copies;
+bool reign_course::misses_master(time_point now) const {
+  return std::ranges::any_of(agreed_.all(), [&](const auto& one) {
+    const auto name = names_.find(one.first);
+    return name == names_.end() || name->second.faulty_since
+           || running_master(facts_of(one.first, name->second, now)) == nullptr;
+  });
 }
 
-/// Before the lease is over, all that could follow must have reported: after a power cut the first
-/// that is back may not have the longest log.
-bool reign_course::is_vacant(const registered_reign& agreed, const name_state& name,
-                             time_point now) const {
-  if (now >= std::max(began_, name.master_heard) + rules_.lease + lease_margin()) return true;
-  return has_ended(agreed, name, now)
-         && std::ranges::all_of(agreed.reign.in_sync, [&](std::int64_t id) {
-              const auto found = name.members.find(id);
-              return id == agreed.reign.master
-                     || (found != name.members.end() && lives(found->second, now));
-            });
+void reign_course::open_fence(const registered_reign& agreed, name_state& name, time_point now) {
+  if (name.fence.epoch == agreed.reign.epoch) return;
+  name.fence = {agreed.reign.epoch, now.time_since_epoch().count()};
+  changed_.insert(agreed.reign.broker);
 }
 
-const reign_course::member_state* reign_course::best(const registered_reign* in_sync_of,
-                                                     const name_state& name, time_point now) const {
-  const member_state* result = nullptr;
-  for (const auto& [id, one] : name.members) {
-    if (!lives(one, now)) continue;
-    if (in_sync_of != nullptr && !is_in_sync_still(*in_sync_of, one.report)) continue;
-    // Of equal logs, new controllers keep the master that is running.
-    if (result == nullptr || is_longer(one.report, result->report)
-        || (one.standing.is_master && !is_longer(result->report, one.report)))
-      result = &one;
-  }
-  return result;
-}
-
-bool reign_course::is_unrelated(const member_state& one) const {
-  const auto& broker = one.report.broker;
-  const auto* agreed = agreed_.find(broker);
-  if (agreed == nullptr || has_its_disk(*agreed, one.report)) return false;
-  const auto recorded = agreed_.replicas_of(broker).log_id;
-  return !recorded.empty() && !one.condition.log_id.empty() && one.condition.log_id != recorded;
-}
-
-const reign_course::member_state* reign_course::longest_related(const name_state& name,
-                                                                time_point now) const {
-  const member_state* result = nullptr;
-  for (const auto& [id, one] : name.members)
-    if (lives(one, now) && !is_unrelated(one)
-        && (result == nullptr || is_longer(one.report, result->report)))
-      result = &one;
-  return result;
-}
-
-/// If the winner's store is an old copy, a replica that fell behind may still be ahead of it.
-const reign_course::member_state*
-reign_course::or_longer(const member_state* winner, const name_state& name, time_point now) const {
-  const auto* longest = longest_related(name, now);
-  return is_longer(longest->report, winner->report) ? longest : winner;
-}
-
-/// All that were in sync may have lost the ends of their logs. Together with the others they have
-/// what is left: when all are back, and have said how their logs are now, the longest goes on. Who
-/// is known to be missing gets more time than who may not exist.
-const reign_course::member_state* reign_course::best_after_cut(const registered_reign& former,
-                                                               const name_state& name,
-                                                               time_point now) const {
-  auto last = began_;
-  bool all_are_back = true;
-  for (const auto id : former.reign.in_sync) {
-    const auto found = name.members.find(id);
-    const bool is_back = found != name.members.end() && lives(found->second, now)
-                         && has_its_disk(former, found->second.report);
-    if (!is_back && former.waits_for_copies)
-      return nullptr; // it may have all that was acknowledged
-    all_are_back &= is_back;
-    if (is_back) last = std::max(last, found->second.since);
-  }
-  // A member that this controller has not heard of yet may be on its way back, too.
-  all_are_back &= std::ranges::all_of(former.former_members,
-                                      [&](std::int64_t id) { return name.members.contains(id); });
-  const bool all_have_said =
-    all_are_back && std::ranges::all_of(name.members, [&](const auto& one) {
-      return lives(one.second, now) && one.second.has_said(last);
+void reign_course::track_waits(const election::facts& facts, name_state& name) {
+  if (const auto floor = new_generation(facts); floor > 0) {
+    const bool is_reported = std::ranges::any_of(name.members, [&](const auto& one) {
+      return one.second.report.epoch == floor && is_running(facts, one.second);
     });
-  const bool has_others = name.members.size() > former.reign.in_sync.size();
-  const auto patience = !all_have_said ? missing_patience
-                        : has_others   ? milliseconds{0}
-                                       : rules_.lease;
-  return now < last + patience ? nullptr : longest_related(name, now);
-}
-
-const reign_course::member_state* reign_course::successor(const registered_reign& former,
-                                                          const name_state& name,
-                                                          time_point now) const {
-  const auto* result = best(&former, name, now);
-  if (result != nullptr && !may_lack_end(former, result->report)) {
-    if (!unheard_in_sync(former, name, now).empty()) return nullptr;
-    // With a quorum, one member alone may lack acknowledged records.
-    if (former.quorum == 0)
-      return result->standing.is_verified ? result : or_longer(result, name, now);
+    if (!is_reported || !name.promoted_at) name.promoted_at = facts.now;
+    return;
   }
-  if (result == nullptr && !former.waits_for_copies) return nullptr; // nobody in sync lives
-  if (result != nullptr && result->standing.is_restored && !unheard_peers(name, now).empty())
-    return nullptr;
-  return best_after_cut(former, name, now);
+  const auto* fuller = fuller_than_empty_master(facts);
+  auto& takeover = name.takeover;
+  if (takeover && !takeover->is_forced && fuller == nullptr) takeover.reset();
+  if (!takeover && fuller != nullptr) takeover = {fuller->report.member, facts.now, false};
+  if (takeover && facts.now >= takeover_time(facts)
+      && running_replica(facts, takeover->member) == nullptr)
+    takeover.reset();
 }
 
-/// Who was in sync has everything until the new master acknowledges without it, living or not. So
-/// the next reign is safe, too, when this master dies before its first message.
-void reign_course::keep_in_sync(const registered_reign& former, const name_state& name,
-                                registered_reign& next) {
-  for (std::size_t i = 0; i < former.reign.in_sync.size() && i < former.copy_ids.size(); ++i) {
-    const auto id = former.reign.in_sync[i];
-    const auto found = name.members.find(id);
-    const bool is_cut =
-      found != name.members.end() && found->second.report.copy_id != former.copy_ids[i];
-    if (id == next.reign.master || is_cut) continue;
-    const auto place =
-      std::ranges::lower_bound(next.reign.in_sync, id) - next.reign.in_sync.begin();
-    next.reign.in_sync.insert(next.reign.in_sync.begin() + place, id);
-    next.copy_ids.insert(next.copy_ids.begin() + place, former.copy_ids[i]);
-  }
-}
-
-begin_reign reign_course::reign_of(const member_state& master, const registered_reign* former,
-                                   const name_state& name, has_all complete) const {
+begin_reign reign_course::reign_of(const election::facts& facts,
+                                   const election::outcome& outcome) const {
+  const auto& master = outcome.elected->report;
+  const auto* former = facts.agreed;
   begin_reign result;
   auto& next = result.next;
-  next.reign.broker = master.report.broker;
-  next.reign.master = master.report.member;
-  next.reign.address = master.report.address;
-  next.master_life = master.report.life;
-  next.waits_for_copies = master.report.waits_for_copies;
+  next.reign.broker = master.broker;
+  next.reign.master = master.member;
+  next.reign.address = master.address;
+  next.master_life = master.life;
+  next.waits_for_copies = master.waits_for_copies;
   if (former != nullptr) {
     result.former_epoch = former->reign.epoch;
     result.former_revision = former->reign.revision;
+    next.doubtful_epoch = former->doubtful_epoch;
   }
   auto epoch = former != nullptr ? result.former_epoch : used_epochs_;
   // D30: a log takes the master epoch as its own only if it lists no later one.
-  for (const auto& [id, one] : name.members)
+  for (const auto& [id, one] : facts.seen.members)
     epoch =
       std::max({epoch, one.report.epoch, one.report.last_epoch.number, one.condition.newest_epoch});
   next.reign.in_sync = {next.reign.master};
-  next.copy_ids = {master.report.copy_id};
-  if (former != nullptr && former->quorum == 0 && former->waits_for_copies) {
-    keep_in_sync(*former, name, next);
-  } else if (former != nullptr && former->quorum > 0 && complete == has_all::certainly) {
+  next.copy_ids = {master.copy_id};
+  const bool keeps_set = former != nullptr && outcome.because != election::basis::alone;
+  if (keeps_set && former->quorum == 0 && former->waits_for_copies) {
+    keep_in_sync(*former, facts.seen, next);
+  } else if (keeps_set && former->quorum > 0 && outcome.because == election::basis::complete) {
     next.reign.in_sync = former->reign.in_sync;
     next.copy_ids = former->copy_ids;
     next.quorum = former->quorum;
   }
   next.reign.epoch = epoch + 1;
-  assert(next.reign.epoch > result.former_epoch
-         && next.reign.epoch > master.report.last_epoch.number);
+  if (outcome.is_doubtful) next.doubtful_epoch = next.reign.epoch;
+  assert(next.reign.epoch > result.former_epoch && next.reign.epoch > master.last_epoch.number);
   assert(std::ranges::is_sorted(next.reign.in_sync));
   assert(std::ranges::binary_search(next.reign.in_sync, next.reign.master));
   assert(next.copy_ids.size() == next.reign.in_sync.size());
   return result;
 }
 
-/// All could be the first master. The others get a moment to report, and a longer one when there
-/// are logs already: the longest must not be missed.
-std::optional<begin_reign> reign_course::first_reign(const name_state& name, time_point now) const {
-  const bool has_logs =
-    std::ranges::any_of(name.members, [](const auto& one) { return has_log(one.second.report); });
-  const auto wait = has_logs ? rules_.lease + lease_margin() : rules_.lease / 4;
-  const auto* master = best(nullptr, name, now);
-  if (now < name.first_heard + wait || master == nullptr || !unheard_peers(name, now).empty()
-      || absent_replicas(name, now) > 0)
-    return std::nullopt;
-  return reign_of(*master, nullptr, name);
-}
-
-std::optional<begin_reign> reign_course::next_reign(const registered_reign& former,
-                                                    name_state& name, time_point now) {
-  if (former.waits_for_copies)
-    if (auto better = replacements(former, name, now); !better.empty())
-      return replacing_epoch(former, std::move(better), name, now);
-  const bool is_fenced = name.fence.epoch == former.reign.epoch;
-  if (const auto* running = running_master(former, name, now); running != nullptr && is_fenced)
-    return reign_of(*running, &former, name, has_all::certainly);
-  if (!is_fenced && !is_vacant(former, name, now)) return std::nullopt;
-  if (can_vote(former, name, now)) return voted_epoch(former, name, now);
-  const auto* master = successor(former, name, now);
-  if (master == nullptr && rules_.may_elect_unclean
-      && now >= std::max(began_, name.master_heard) + 2 * rules_.lease)
-    master = best(nullptr, name, now);
-  if (master == nullptr) return std::nullopt;
-  // The master was only silent, and is there again: it keeps its office.
-  if (master->report.member == former.reign.master && master->report.life == former.master_life)
-    return std::nullopt;
-  return reign_of(*master, &former, name);
-}
-
 std::vector<begin_reign> reign_course::due(time_point now) {
   std::vector<begin_reign> result;
   for (auto& [broker, name] : names_) {
     if (under_way_.contains(broker)) continue;
-    const auto* former = agreed_.find(broker);
-    const auto floor = new_generation(former, name);
-    auto next =
-      floor > 0 ? generation_epoch(former, name, floor, now) : takeover_epoch(broker, name, now);
-    if (!next && !name.takeover && floor == 0)
-      next = former == nullptr ? first_reign(name, now) : next_reign(*former, name, now);
-    if (!next) continue;
-    const auto& master = name.members.at(next->next.reign.master);
+    const auto facts = facts_of(broker, name, now);
+    track_waits(facts, name);
+    const auto outcome = decide(facts);
+    if (outcome.needs_votes) open_fence(*facts.agreed, name, now);
+    if (outcome.elected == nullptr) continue;
+    const auto& master = *outcome.elected;
     assert(lives(master, now));
-    if (floor > 0) former = nullptr; // what it says of the replicas holds no longer
+    auto next = reign_of(facts, outcome);
+    // What the register says of the replicas holds no longer in a new generation.
+    const bool is_promoted = new_generation(facts) > 0;
+    const auto* former = is_promoted ? nullptr : facts.agreed;
+    next.next.is_forced = !is_promoted && name.takeover && name.takeover->is_forced;
+    name.takeover.reset();
+    name.promoted_at.reset();
     if (former != nullptr && !former->waits_for_copies && master.standing.is_verified
-        && is_in_sync_still(*former, master.report))
+        && election::is_intact(*former, master.report))
       name.succeeded.insert(former->reign.in_sync.begin(), former->reign.in_sync.end());
     else
       name.succeeded.clear();
-    if (former != nullptr && has_all_confirmed(*former, master.report, master.standing)
-        && next->next.quorum == former->quorum)
-      name.lossless_epoch = next->next.reign.epoch;
+    if (former != nullptr && has_all_confirmed(*former, master)
+        && next.next.quorum == former->quorum)
+      name.lossless_epoch = next.next.reign.epoch;
     under_way_.insert(broker);
-    result.push_back(std::move(*next));
+    result.push_back(std::move(next));
+  }
+  return result;
+}
+
+/// Only a planned switchover loses nothing without synchronous replication.
+std::vector<std::pair<broker_name, hand_over>> reign_course::due_switchovers(time_point now) {
+  std::vector<std::pair<broker_name, hand_over>> result;
+  for (auto& [broker, name] : names_) {
+    const auto* agreed = agreed_.find(broker);
+    if (agreed == nullptr || agreed->waits_for_copies) continue;
+    const auto facts = facts_of(broker, name, now);
+    const auto* successor = fittest(facts, replacements(facts));
+    if (successor == nullptr) continue;
+    result.emplace_back(broker, hand_over{agreed->reign.epoch, successor->report.member});
+    name.faulty_since = now + 2 * rules_.lease; // when the attempt has ended
   }
   return result;
 }
@@ -389,12 +294,26 @@ std::optional<begin_reign> reign_course::succession(const broker_name& broker,
   if (former == nullptr || name == names_.end() || under_way_.contains(broker)) return std::nullopt;
   const auto found = name->second.members.find(successor);
   if (found == name->second.members.end() || !lives(found->second, now)
-      || !is_in_sync_still(*former, found->second.report))
+      || !election::is_intact(*former, found->second.report))
     return std::nullopt;
   under_way_.insert(broker);
-  auto next = reign_of(found->second, former, name->second, has_all::certainly);
+  auto next =
+    reign_of(facts_of(broker, name->second, now), {&found->second, election::basis::complete});
   name->second.lossless_epoch = next.next.reign.epoch;
   return next;
+}
+
+caf::error reign_course::force(const broker_name& broker, std::int64_t member, time_point now) {
+  const auto name = names_.find(broker);
+  if (name == names_.end())
+    return make_error(errc::broker_not_exist, "the controllers do not know broker " + broker.value);
+  auto& state = name->second;
+  const auto found = state.members.find(member);
+  if (found == state.members.end() || !lives(found->second, now))
+    return make_error(errc::invalid_parameter, "replica " + std::to_string(member) + " of "
+                                                 + broker.value + " is not running");
+  state.takeover = {member, now, true};
+  return {};
 }
 
 election_description reign_course::describe(const describe_election& query) const {
@@ -413,50 +332,15 @@ bool reign_course::is_in_sync(const broker_name& broker, std::int64_t member) co
 
 std::vector<std::string> reign_course::problems(time_point now) const {
   std::vector<std::string> result;
-  if (now < began_ + rules_.lease + lease_margin()) return result; // not all have reported yet
-  for (const auto& [broker, name] : names_)
-    if (agreed_.find(broker) == nullptr)
-      if (auto problem = waiting_problem(broker, name, now); !problem.empty())
-        result.push_back(std::move(problem));
-  for (const auto& [broker, agreed] : agreed_.all()) {
-    const auto name = names_.find(broker);
-    if (name != names_.end()
-        && (!is_vacant(agreed, name->second, now) || can_vote(agreed, name->second, now)
-            || successor(agreed, name->second, now)))
-      continue;
-    if (auto problem = name == names_.end() ? "" : waiting_problem(broker, name->second, now);
-        !problem.empty()) {
+  if (now < began_ + rules_.lease_with_margin()) return result; // not all have reported yet
+  const auto add = [&](const broker_name& broker, const name_state& name) {
+    if (auto problem = decide(facts_of(broker, name, now)).problem; !problem.empty())
       result.push_back(std::move(problem));
-      continue;
-    }
-    auto missing = agreed.reign.in_sync;
-    std::erase_if(missing, [&, &agreed = agreed](std::int64_t id) {
-      if (name == names_.end()) return false;
-      const auto found = name->second.members.find(id);
-      return found != name->second.members.end() && lives(found->second, now)
-             && has_its_disk(agreed, found->second.report);
-    });
-    // Where copies are not waited for, one that lives leads sooner or later.
-    const bool somebody_may =
-      name != names_.end() && !agreed.waits_for_copies && best(&agreed, name->second, now);
-    if (missing.empty() || somebody_may) {
-      result.push_back(broker.value
-                       + " has no master yet: the in-sync replicas may have lost their last "
-                         "messages, so the controllers wait for the others for up to "
-                       + std::to_string(missing_patience.count()) + " s");
-      continue;
-    }
-    const bool others_live = name != names_.end() && best(nullptr, name->second, now) != nullptr;
-    result.push_back(
-      broker.value + " has no master, because no replica with all its messages is "
-      + (agreed.quorum > 0 ? "known to be " : "") + "running. Start replica " + list(missing)
-      + " with its own disk"
-      + (others_live ? ". If its disk is lost, promote a running replica with "
-                         + force_command(broker.value, "ID")
-                         + ", or with enableElectUncleanMaster on the controllers; the messages "
-                           "that it lacks are then lost"
-                     : ""));
-  }
+  };
+  for (const auto& [broker, name] : names_)
+    add(broker, name);
+  for (const auto& [broker, agreed] : agreed_.all())
+    if (!names_.contains(broker)) add(broker, {});
   return result;
 }
 

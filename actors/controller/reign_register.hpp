@@ -9,6 +9,7 @@
 
 #include "messages/admin/controller_set.hpp"
 #include "messages/controlling.hpp"
+#include "messages/replica_state.hpp"
 
 namespace cafmq {
 
@@ -28,6 +29,8 @@ struct registered_reign {
   bool is_forced = false;  ///< by an operator, so replicas may discard what its master lacks
   /// An operator has chosen this master, so balancing leaves it. Its later reigns inherit that.
   bool is_pinned = false;
+  /// The last epoch whose election was doubtful (`election::outcome`); 0: none was.
+  std::int64_t doubtful_epoch = 0;
 
   bool operator==(const registered_reign&) const = default;
 };
@@ -39,6 +42,7 @@ struct replica_record {
   broker_name broker;
   std::string log_id{};                            ///< empty: not known
   std::map<std::int64_t, std::string> addresses{}; ///< by id
+  std::map<std::int64_t, log_tip> stable{}; ///< by id: as each has reported a little while ago
 
   bool operator==(const replica_record&) const = default;
 };

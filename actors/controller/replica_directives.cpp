@@ -37,8 +37,8 @@ std::optional<std::string> reign_course::rival_of(const report_member& report,
   const auto known = name->second.members.find(report.member);
   if (known == name->second.members.end()) return std::nullopt;
   const auto& other = known->second.report;
-  if (lives(known->second, now) && other.address != report.address && is_intact(*agreed, other)
-      && !is_same_store(other.copy_id, report.copy_id))
+  if (lives(known->second, now) && other.address != report.address
+      && election::is_intact(*agreed, other) && !is_same_store(other.copy_id, report.copy_id))
     return other.address;
   return std::nullopt;
 }
@@ -61,6 +61,7 @@ replica_directive reign_course::directive_for(const report_member& report, time_
   if (has_restarted) return result;
   told.reign = agreed->reign;
   result.quorum = agreed->quorum;
+  result.doubtful_epoch = agreed->doubtful_epoch;
   result.replicas = replicas(report.broker, now);
   result.log_id = agreed_.replicas_of(report.broker).log_id;
   result.wants_probes = name.faulty_since.has_value();
@@ -86,9 +87,15 @@ std::optional<replica_record> reign_course::due_record(const broker_name& broker
   for (const auto& [id, one] : name->second.members)
     if (record.addresses.size() < recorded_replicas_max || record.addresses.contains(id))
       record.addresses[id] = one.report.address;
-  const auto* master = running_master(*agreed, name->second, now);
+  const auto* master = running_master(facts_of(broker, name->second, now));
   if (master != nullptr && !master->condition.log_id.empty())
     record.log_id = master->condition.log_id;
+  if (agreed->waits_for_copies && now >= name->second.position_recorded + rules_.lease) {
+    for (const auto& [id, one] : name->second.members)
+      if (one.standing.is_verified && record.addresses.contains(id))
+        record.stable[id] = one.condition.stable;
+    if (record.stable != recorded.stable) name->second.position_recorded = now;
+  }
   const bool is_due = std::exchange(name->second.needs_record, false) || record != recorded;
   return is_due ? std::optional{record} : std::nullopt;
 }
@@ -101,8 +108,10 @@ std::optional<replica_record> reign_course::without_stopped(const broker_name& b
   auto record = agreed_.replicas_of(broker);
   bool has_stopped = false;
   for (const auto& one : replicas(broker, now)) {
-    if (one.is_running || is_in_sync(broker, one.id)) continue;
+    if (one.is_running) continue;
+    if (is_in_sync(broker, one.id)) return std::nullopt;
     record.addresses.erase(one.id);
+    record.stable.erase(one.id);
     name->second.members.erase(one.id);
     has_stopped = true;
   }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/controller/reign_course.hpp"
+#include "actors/controller/election_facts.hpp"
 
 namespace cafmq {
 
@@ -25,7 +25,7 @@ std::uint64_t report_tally::count(const reign_register& agreed, bool as_leader,
   for (const auto& [key, last] : heard_) {
     if (!as_leader && now - last.at >= lease * 3 / 8) continue;
     const auto* registered = agreed.find(key.first);
-    sum += registered != nullptr && reign_course::is_intact(*registered, last.report) ? 2 : 1;
+    sum += registered != nullptr && election::is_intact(*registered, last.report) ? 2 : 1;
   }
   return sum;
 }

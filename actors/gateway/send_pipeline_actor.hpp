@@ -24,6 +24,13 @@ namespace cafmq::gateway {
 /// in order of arrival, so this is how far a flooding client can get ahead of a light one.
 inline constexpr std::size_t fair_send_window_bytes = std::size_t{1024} * 1024;
 
+/// Sends that wait for a sync hold up nobody, so the window grows by what a disk writes meanwhile.
+inline std::size_t window_growth(const send_receipt& receipt) {
+  constexpr std::int64_t bytes_per_microsecond = 200, microseconds_max = 36'000;
+  return static_cast<std::size_t>(
+    std::clamp<std::int64_t>(receipt.commit_micros, 0, microseconds_max) * bytes_per_microsecond);
+}
+
 /// Takes the prepared sends of one session to the broker: it authorizes each, chooses a queue
 /// where the client has not, and batches what arrives together.
 ///
@@ -31,9 +38,9 @@ inline constexpr std::size_t fair_send_window_bytes = std::size_t{1024} * 1024;
 template <class Ticket>
 class send_pipeline {
 public:
-  /// Batches wait here, in order, while `window_bytes` are unanswered.
+  /// Batches wait here, in order, while `window_bytes` and their `window_growth` are unanswered.
   explicit send_pipeline(const broker_port& broker, std::size_t window_bytes = SIZE_MAX)
-      : broker_(broker), window_bytes_(window_bytes) {}
+      : broker_(broker), window_bytes_min_(window_bytes), window_bytes_(window_bytes) {}
 
   void submit(const principal& who, translated_send&& send, const Ticket& to) {
     if (!held_.empty()) return held_.push_back({who, std::move(send), to});
@@ -128,6 +135,8 @@ private:
     broker_.request(
       principal::unrestricted(), kept->batch,
       [this, kept](const send_receipt& receipt) {
+        if (window_bytes_min_ != SIZE_MAX)
+          window_bytes_ = window_bytes_min_ + window_growth(receipt);
         settle(*kept);
         kept->share(receipt, [](auto& one, const send_receipt& own) {
           one.to.stored(own, std::move(one.sent));
@@ -181,6 +190,7 @@ private:
   }
 
   const broker_port& broker_;
+  std::size_t window_bytes_min_;
   std::size_t window_bytes_;
   std::size_t unanswered_bytes_ = 0;
   gathered_sends<Ticket> waiting_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/rules/name_rules.hpp"
+#include "config/replication_config.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq {
@@ -36,5 +37,8 @@ inline const topic_config* topic_among(const std::vector<topic_config>& sorted,
   const auto found = std::ranges::lower_bound(sorted, name, {}, &topic_config::topic);
   return found == sorted.end() || found->topic != name ? nullptr : &*found;
 }
+
+/// The role, controllers and quorum in the settings that a broker has reported.
+replication_config replication_in(const broker_settings& settings);
 
 } // namespace cafmq

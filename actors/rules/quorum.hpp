@@ -45,6 +45,14 @@ log_position committed_position(const replica_set& set, log_position epoch_start
   return on_quorum > epoch_start ? on_quorum : on_all;
 }
 
+/// The part of `log` before `end`.
+inline log_tip tip_at(const log_extent& log, log_position end) {
+  log_tip result{0, end};
+  for (const auto& epoch : log.epochs)
+    if (epoch.start < end) result.epoch = epoch.number;
+  return result;
+}
+
 /// The log of a member that has stopped following, and has lost nothing since it joined the set.
 struct vote {
   std::int64_t member = 0;

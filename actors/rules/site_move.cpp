@@ -224,12 +224,10 @@ std::vector<broker_move::order> plan_return(const site_view& sites) {
   return result;
 }
 
-std::int32_t fitting_replicas_min(const site_replica& master,
-                                  const std::vector<site_replica>& site) {
+std::int32_t running_replicas(const site_replica& master, const std::vector<site_replica>& site) {
   const auto running = std::ranges::count_if(
     site, [&](const site_replica& one) { return one.broker == master.broker && is_running(one); });
-  return std::min(std::max(master.replicas_min, master.configured_replicas_min),
-                  static_cast<std::int32_t>(running));
+  return static_cast<std::int32_t>(running);
 }
 
 } // namespace cafmq

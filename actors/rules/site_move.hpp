@@ -71,9 +71,7 @@ move_rollback plan_rollback(const site_view& sites);
 /// move. Empty unless the other site can then serve all of them.
 std::vector<broker_move::order> plan_return(const site_view& sites);
 
-/// The minInSyncReplicas for a promoted site: no more than it has replicas, and else no less than
-/// their files say. `master` counts only if `site` lists it.
-std::int32_t fitting_replicas_min(const site_replica& master,
-                                  const std::vector<site_replica>& site);
+/// Those of its broker name that run in `site`. `master` counts only if `site` lists it.
+std::int32_t running_replicas(const site_replica& master, const std::vector<site_replica>& site);
 
 } // namespace cafmq

@@ -289,7 +289,7 @@ See [security](security.md) for what the access and TLS settings protect.
 ```sh
 cafmq config check FILE    # validate a file
 cafmq config show FILE     # print its effective values
-cafmq node --config FILE --set store.flushDiskType=SYNC_FLUSH
+cafmq node --config FILE --set store.fileReservedTime=168
 ```"""
 
 

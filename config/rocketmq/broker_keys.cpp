@@ -122,7 +122,20 @@ void set_required_copies(apache_file& file, bool is_sync, bool has_controllers) 
     file.refuse("inSyncReplicas", "is above 2, which enableAutoInSyncReplicas does not support "
                                   "here; turn that off, or use controllers");
   if (!adapts && !waits_for_all) least = std::max(least, wanted);
-  file.set("broker.minInSyncReplicas", std::to_string(is_sync ? least : 1));
+  const bool is_written = file.has("inSyncReplicas") || file.has("minInSyncReplicas");
+  file.set("broker.minInSyncReplicas", std::to_string(!is_written ? 0 : is_sync ? least : 1));
+  if (is_sync && !is_written && !has_controllers)
+    file.note("brokerRole", "SYNC_MASTER refuses sends until a slave is in sync, while RocketMQ 5 "
+                            "acknowledges them alone; start a slave, or write ASYNC_MASTER");
+  else if (is_sync && !is_written)
+    file.note(
+      file.has("enableControllerMode") ? "enableControllerMode" : "controllerAddr",
+      "sends are refused until a majority of the replicas, and at least two, are in sync, while "
+      "RocketMQ acknowledges them alone; start the other replicas, or write minInSyncReplicas=1");
+  else if (is_sync && least == 1 && !has_controllers)
+    file.note("brokerRole",
+              "without a slave, SYNC_MASTER stores each send but responds SLAVE_NOT_AVAILABLE, "
+              "while RocketMQ 5 responds SEND_OK; start a slave, or write ASYNC_MASTER");
   if (waits_for_all) file.set("broker.allAckInSyncStateSet", "true");
 }
 
@@ -132,8 +145,8 @@ void set_replication(apache_file& file, store_place& store, const std::string& a
   const bool has_controllers = uses_controllers(file, given);
   bool is_sync = given == "SYNC_MASTER";
   if (has_controllers) {
-    is_sync |= file.flag("allAckInSyncStateSet") || file.number("inSyncReplicas", 1) > 1
-               || file.number("minInSyncReplicas", 1) > 1;
+    is_sync |= !file.has("brokerRole") || given == "SLAVE" || file.flag("allAckInSyncStateSet")
+               || file.number("inSyncReplicas", 1) > 1 || file.number("minInSyncReplicas", 1) > 1;
     file.set("broker.brokerRole", is_sync ? "SYNC_MASTER" : "ASYNC_MASTER");
     if (file.flag("enableControllerMode"))
       file.set("broker.brokerId", replica_id(file, store, address));

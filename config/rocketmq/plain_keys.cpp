@@ -53,6 +53,10 @@ std::string value_for(apache_file& file, const std::string& key, const config_fi
     case field_kind::text: return text_for(file, key, field, to_text(usual));
     case field_kind::choice: break;
   }
+  // Without the key the flush is synchronous, but Apache takes a value that it cannot read as this.
+  if (key == "flushDiskType" && !file.text(key).empty())
+    return file.choice(key, field.choices, "ASYNC_FLUSH");
+  if (key == "flushDiskType") return to_text(usual);
   if (is_apaches) return file.choice(key, field.choices, std::get<std::string>(usual));
   for (const auto& choice : field.choices)
     if (lower_case(choice) == lower_case(file.text(key))) return choice;

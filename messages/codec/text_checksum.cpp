@@ -22,6 +22,12 @@ std::string checksum_line(std::uint32_t crc) {
   return line + '\n';
 }
 
+/// What is left of a checksum line that is cut or corrupt: blanks behind the last line of text.
+bool ends_in_blank_line(std::string_view text) {
+  const auto last_line = text.find('\n', text.find_last_not_of(" \t\r\n") + 1);
+  return text.find_first_of(" \t", last_line) != std::string_view::npos;
+}
+
 void flip_text_bit(std::string& text, std::size_t bit) {
   text[bit / 8] = static_cast<char>(text[bit / 8] ^ (1 << bit % 8));
 }
@@ -34,7 +40,10 @@ std::string with_text_checksum(std::string_view text) {
 
 checked_text check_text(std::string_view stored) {
   using enum checked_text::result;
-  if (stored.size() < checksum_line_bytes) return {std::string{stored}, intact};
+  const auto without_checksum = [&]() -> checked_text {
+    return {std::string{stored}, ends_in_blank_line(stored) ? corrupt : intact};
+  };
+  if (stored.size() < checksum_line_bytes) return without_checksum();
   std::string text{stored.substr(0, stored.size() - checksum_line_bytes)};
   const auto line = stored.substr(text.size());
   const auto computed = checksum_line(text_crc(text));
@@ -45,9 +54,17 @@ checked_text check_text(std::string_view stored) {
   if (differences <= 1) return {std::move(text), differences == 0 ? intact : repaired};
   for (std::size_t bit = 0; bit < text_crc_bits; ++bit)
     if (line[bit + 1] == '\t') crc |= 1U << bit;
-  if (line != checksum_line(crc)) return {std::string{stored}, intact};
+  if (line != checksum_line(crc)) return without_checksum();
   const bool is_repaired = correct_by_crc(text, crc);
-  return {std::move(text), is_repaired ? repaired : edited};
+  return {std::move(text), is_repaired ? repaired : corrupt};
+}
+
+std::string checksum_failure(const std::string& path) {
+  return path
+         + " does not match its checksum. If you have edited it, remove the checksum: its member "
+           "logCheckpoint, or else its last line, which has only spaces and tabs. Otherwise it is "
+           "corrupt: delete it, and it is restored from its second copy, the log or the other "
+           "brokers";
 }
 
 /// A CRC is linear: a flipped bit changes it by a value that depends only on the bit's distance

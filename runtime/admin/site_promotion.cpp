@@ -70,6 +70,8 @@ void refuse_blocked(const std::vector<broker_move>& plan, bool is_forced) {
 
 class promotion_run {
 public:
+  bool lowers_quorum = false;
+
   promotion_run(const cluster_questions& cluster, std::string site)
       : cluster_(cluster), site_(std::move(site)) {}
 
@@ -154,7 +156,10 @@ public:
       auto& report = result.emplace_back();
       report.outcome.broker = one.broker;
       report.outcome.was_active = one.is == broker_move::state::done;
-      if (one.is == broker_move::state::blocked) report.outcome.problem = one.awaited;
+      if (one.is == broker_move::state::blocked)
+        report.outcome.problem = one.awaited;
+      else if (!report.outcome.was_active && !is_forced)
+        report.outcome.problem = missing_quorum(one.broker);
       set_loss(report, one.loss);
     }
     forced_.clear();
@@ -162,7 +167,15 @@ public:
   }
 
   std::vector<site_move_report> move(bool is_forced) {
-    if (!is_forced && !is_under_way()) refuse_blocked(plan_move(sites_, false), false);
+    if (!is_forced && !is_under_way()) {
+      const auto plan = plan_move(sites_, false);
+      refuse_blocked(plan, false);
+      for (const auto& one : plan)
+        if (const auto why = missing_quorum(one.broker);
+            one.is != broker_move::state::done && !why.empty())
+          refuse(errc::service_not_available,
+                 "nothing was changed, because " + one.broker.value + " cannot move: " + why);
+    }
     for (const auto& one : plan_move(sites_, false))
       results_[one.broker].outcome.was_active = one.is == broker_move::state::done;
     if (is_forced) renew_choice();
@@ -380,15 +393,30 @@ private:
         refusals_[info_of(orders[i].address).name] = sentence(responses[i].error());
   }
 
+  /// Why this site would refuse the sends to `broker`; empty: it would not.
+  std::string missing_quorum(const broker_name& broker) const {
+    for (const auto& one : sites_.own)
+      if (const auto running = running_replicas(one, sites_.own);
+          one.broker == broker && is_running(one) && running < one.replicas_min && !lowers_quorum)
+        return "sends need " + std::to_string(one.replicas_min)
+               + " replicas (minInSyncReplicas), and this site runs " + std::to_string(running)
+               + "; start the others, or add --lower-quorum to acknowledge with fewer";
+    return {};
+  }
+
+  /// The quorum is lowered only on request.
   void fit_replicas_min(const site_replica& master, site_promotion& to) const {
     to.replicas_min = to.replicas_min_before = master.replicas_min;
-    const auto wanted = fitting_replicas_min(master, sites_.own);
-    // Of a site that was active, only a value that refuses all sends is corrected.
-    if (wanted == master.replicas_min || (to.was_active && wanted > master.replicas_min)) return;
+    const auto running = running_replicas(master, sites_.own);
+    if (running >= master.replicas_min) return;
+    if (!lowers_quorum) {
+      to.problem = "it refuses sends, because " + missing_quorum(master.broker);
+      return;
+    }
     const auto changed = ask_at<settings_changed, broker_handle>(
-      master.address, change_settings{{"broker.minInSyncReplicas=" + std::to_string(wanted)}});
+      master.address, change_settings{{"broker.minInSyncReplicas=" + std::to_string(running)}});
     if (changed || code_of(changed.error()) == errc::outcome_unknown)
-      to.replicas_min = wanted;
+      to.replicas_min = running;
     else
       to.problem = "minInSyncReplicas cannot be set: " + sentence(changed.error());
   }
@@ -426,8 +454,10 @@ private:
 
 std::vector<site_move_report>
 move_to_site(const cluster_questions& cluster, const std::string& site, bool is_forced,
-             const std::function<bool(const std::vector<site_move_report>&)>& may_begin) {
+             const std::function<bool(const std::vector<site_move_report>&)>& may_begin,
+             bool lowers_quorum) {
   promotion_run run{cluster, site};
+  run.lowers_quorum = lowers_quorum;
   run.find_name_server();
   run.look();
   run.check(is_forced);

@@ -270,7 +270,7 @@ metadata_store_parts open_metadata(loaded_metadata loaded, const message_store& 
   parts.history = metadata_history{metadata_log_of(store.view(), due_bytes_max(config.store))};
   parts.checkpoints = loaded.checkpoints;
   parts.applied_settings = parts.tables.settings();
-  parts.is_synchronous = config.broker_role == broker_role_type::sync_master;
+  parts.is_synchronous = config.is_synchronous();
   parts.history.open(parts.tables, parts.checkpoints);
   if (const auto changed = parts.tables.settle(parts.past); changed > 0)
     log::warn("offsets-set-back", changed,
@@ -305,7 +305,7 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   metadata.is_new_identity = is_new;
   broker_assembly made;
   auto time = ports.clock();
-  if (!in_force.controller_addr.empty() && in_force.min_in_sync_replicas > 1) {
+  if (!in_force.controller_addr.empty() && in_force.replicas_min() > 1) {
     made.use_replica_clocks(system, ports);
     store->distrust_file_times();
     time = unconfirmed_retention_time(time, metadata.tables.expiry().time);
@@ -354,7 +354,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   commit_log_ = spawn_commit_log(
     system, ports.where, config.store,
     {store, counters, ports.clock, ports.local_hour, ports.log, lease, config.slave_timeout,
-     config.slow_request, config.min_in_sync_replicas, live, ports.tier,
+     config.slow_request, config.replicas_min(), live, ports.tier,
      loaded.identity.id + ports.new_store_id, [view] { return metadata_snapshot(view); },
      cold_reader_, confirmed_clock_, record_clock_, ports.configured->node.send_timeout});
   loaded.files = ports.metadata;
@@ -408,8 +408,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
      config.has_other_site() && ports.site_connector ? ports.site_connector : ports.connector,
      ports.access,
      view,
-     ports.clock,
-     ports.configured->broker.min_in_sync_replicas});
+     ports.clock});
   parts.identity = loaded.identity;
   parts.topics_version = loaded.tables.topics_version();
   parts.topics = loaded.tables.topics();

@@ -91,6 +91,8 @@ gateway::user_sources user_sources_of(const broker_config& config) {
     if (!found) return found.error();
     if (!*found) return stored;
     const auto checked = check_text((*found)->text);
+    if (checked.state == checked_text::result::corrupt)
+      return make_error(errc::store_corrupt, checksum_failure(users));
     if (checked.state == checked_text::result::repaired) {
       log::warn("store-file-restored", users,
                 " differed from its checksum in one bit, and is restored");

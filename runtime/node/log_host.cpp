@@ -32,8 +32,10 @@ void log_host::exec_later(caf::resumable* log) {
   // CAF also passes the actors that the log wakes. They would displace each other in `next_`, and
   // never run again.
   if (log->subtype() != caf::resumable::io_actor) return system_->scheduler().enqueue(log);
-  const bool is_visit = may_visit_ && are_visits_allowed_ && event_loop::current() == &sockets_
-                        && !file_work_comes_ && was_quick_ && flush_time() <= quick_flush_max_;
+  const bool is_for_sockets =
+    sync_result_comes_.exchange(false) || event_loop::current() == &sockets_;
+  const bool is_visit = may_visit_ && is_for_sockets && !file_work_comes_ && was_quick_
+                        && flush_time() <= quick_flush_max_;
   if (is_visit) return visited_.exec_later(log);
   next_ = log;
   ++news_;

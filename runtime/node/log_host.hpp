@@ -27,13 +27,13 @@ public:
   void end();
 
   void exec_later(caf::resumable* log) override;
-  void allow_visits(bool allowed) override { are_visits_allowed_ = allowed; }
   void flush_begins() override;
   void flush_ends() override;
   void expect_replica() override;
 
 protected:
   void expect_file_work() override { file_work_comes_ = true; }
+  void expect_sync_result() override { sync_result_comes_ = true; }
 
 private:
   using clock = std::chrono::steady_clock;
@@ -43,10 +43,10 @@ private:
 
   caf::io::network::multiplexer& sockets_;
   const bool may_visit_;
-  std::atomic<bool> are_visits_allowed_{true};
   const std::chrono::milliseconds quick_flush_max_;
   caf::execution_unit& visited_;
   std::atomic<bool> file_work_comes_{false};
+  std::atomic<bool> sync_result_comes_{false};
   std::atomic<clock::rep> flush_begun_{0}; // 0: none is under way
   std::atomic<bool> was_quick_{true};      // the last flush
 

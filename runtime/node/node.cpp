@@ -15,6 +15,7 @@
 #include "actors/support/log.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/config_check.hpp"
+#include "config/default_paths.hpp"
 #include "runtime/metrics/figures_desk.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/connector_actor.hpp"
@@ -94,6 +95,7 @@ grpc_session_maker grpc_sessions_of(caf::actor_system& system,
 
 node_config embedded_node_config(const std::string& directory) {
   node_config config;
+  config.in_memory = true;
   config.name_server.emplace().listen_port = 0;
   auto& broker = config.broker.emplace();
   broker.listen_port = 0;
@@ -359,9 +361,9 @@ private:
   bool ended_ = true;
 };
 
-node::node(node_config config) {
+node::node(const node_config& config) {
   if (const auto faults = check(config); !faults.empty()) throw node_failed(to_lines(faults));
-  running_ = std::make_unique<running>(std::move(config));
+  running_ = std::make_unique<running>(with_default_paths(as_settings(config)).as_node());
 }
 
 node::node(node&&) noexcept = default;
@@ -372,7 +374,8 @@ bool node::stop() { return running_->stop(); }
 bool node::reload() { return running_->reload(); }
 std::string node::reconfigure(const node_config& config) {
   const auto faults = check(config);
-  return faults.empty() ? running_->reconfigure(config) : to_lines(faults);
+  return faults.empty() ? running_->reconfigure(with_default_paths(as_settings(config)).as_node())
+                        : to_lines(faults);
 }
 std::string node::name_server_address() const { return running_->name_server_address(); }
 std::string node::broker_address() const { return running_->broker_address(); }

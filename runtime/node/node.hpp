@@ -34,7 +34,7 @@ public:
   /// Serves when it returns: its ports are open, and a broker is registered with a name server that
   /// can be reached (a broker whose name servers are all away starts all the same, and registers
   /// when they come). Throws node_failed.
-  explicit node(node_config config);
+  explicit node(const node_config& config);
   node(node&&) noexcept;
   node& operator=(node&&) noexcept;
   /// As `stop`.

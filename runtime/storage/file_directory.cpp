@@ -1,6 +1,7 @@
 #include "runtime/storage/file_directory.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <cerrno>
 #include <cstdio>
@@ -8,6 +9,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
+#include <mutex>
 #include <set>
 #include <sstream>
 #include <sys/mman.h>
@@ -52,6 +54,10 @@ public:
   }
 
   caf::expected<void> write(std::int64_t at, std::span<const std::uint8_t> bytes) override {
+    {
+      const std::lock_guard lock{ahead_mutex_};
+      claimed_end_ = std::max(claimed_end_, at + std::ssize(bytes));
+    }
     while (!bytes.empty()) {
       auto count = ::pwrite(fd_, bytes.data(), bytes.size(), at);
       if (count < 0 && errno == EINTR) continue;
@@ -100,7 +106,21 @@ public:
     return caf::unit;
   }
 
+  void write_ahead(std::int64_t from, std::int64_t to) override {
+    static const std::array<std::uint8_t, std::size_t{64} * 1024> zeros{};
+    for (;;) {
+      const std::lock_guard lock{ahead_mutex_};
+      from = std::max(from, claimed_end_);
+      const auto size = std::min(to - from, std::ssize(zeros));
+      if (size <= 0 || ::pwrite(fd_, zeros.data(), static_cast<std::size_t>(size), from) != size)
+        return;
+      from += size;
+    }
+  }
+
   caf::expected<void> zero_from(std::int64_t at) override {
+    const std::lock_guard lock{ahead_mutex_};
+    claimed_end_ = std::min(claimed_end_, at);
     // Shrinking drops the bytes, growing gives zeros in their place. Readers never look behind the
     // published end.
     if (::ftruncate(fd_, at) != 0 || ::ftruncate(fd_, size_) != 0)
@@ -120,6 +140,8 @@ private:
   std::int64_t size_;
   disk_reserve* reserve_;
   void* mapped_ = nullptr;
+  std::mutex ahead_mutex_;       // held while zeros are written
+  std::int64_t claimed_end_ = 0; // by `write`, so no zeros may go before it
 };
 
 caf::expected<void> sync_folder(const fs::path& folder) {

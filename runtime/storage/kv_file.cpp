@@ -8,17 +8,31 @@
 
 namespace cafmq {
 
-std::string kv_path_of(const node_config& config) {
+namespace {
+
+std::string named_or_broker_path(const node_config& config) {
   if (config.name_server && !config.name_server->kv_config_path.empty())
     return config.name_server->kv_config_path;
   if (!config.broker || config.broker->store.store_path_root_dir.empty()) return {};
   return config.broker->store.store_path_root_dir + "/config/kvConfig.json";
 }
 
-std::string site_path_of(const node_config& config) {
-  if (const auto beside = kv_path_of(config); !beside.empty()) return beside + ".site";
+/// Empty: the node has no controller with a store.
+std::string beside_controller(const node_config& config, const std::string& name) {
   if (!config.controller || config.controller->controller_store_path.empty()) return {};
-  return config.controller->controller_store_path + "/nameServer.site";
+  return config.controller->controller_store_path + "/" + name;
+}
+
+} // namespace
+
+std::string kv_path_of(const node_config& config) {
+  const auto path = named_or_broker_path(config);
+  return path.empty() ? beside_controller(config, "kvConfig.json") : path;
+}
+
+std::string site_path_of(const node_config& config) {
+  const auto path = named_or_broker_path(config);
+  return path.empty() ? beside_controller(config, "nameServer.site") : path + ".site";
 }
 
 caf::expected<kv_storage> open_kv_file(const std::string& path) {

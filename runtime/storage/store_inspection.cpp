@@ -51,13 +51,12 @@ void check_metadata(const stopped_store& store, findings& found, const char* nam
 
 void check_checksum(const stopped_store& store, findings& found, const std::string& name) {
   const auto text = store.content(name);
-  if (mark_in(text)) return;
   const auto file = "file " + store.directory() + "/" + name;
-  const auto state = repair_marked(text) ? checked_text::result::repaired : check_text(text).state;
+  const auto state = check_stored(text).state;
   if (state == checked_text::result::repaired)
     found.fault(file + " has a flipped bit, which the broker repairs when it starts");
-  else if (state == checked_text::result::edited)
-    found.note(file + " does not match its checksum: it was edited, or is corrupt");
+  else if (state == checked_text::result::corrupt)
+    found.fault(checksum_failure(file));
 }
 
 void check_config_checksums(const stopped_store& store, findings& found) {

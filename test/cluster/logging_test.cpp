@@ -20,6 +20,8 @@ options standalone(const std::string& log_file, const options& more = {}) {
   options words{cafmq::test::program,
                 "standalone",
                 "--set",
+                "node.inMemory=true",
+                "--set",
                 "namesrv.listenPort=0",
                 "--set",
                 "broker.listenPort=0",

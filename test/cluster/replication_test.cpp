@@ -70,7 +70,9 @@ int repetitions(const std::map<std::string, int>& seen) {
 
 /// A master and its slave without controllers.
 struct pair : cluster {
-  explicit pair(const std::string& role) : master_settings{"broker.brokerRole=" + role} {
+  explicit pair(const std::string& role, int replicas_min = 0)
+      : master_settings{"broker.brokerRole=" + role,
+                        "minInSyncReplicas=" + std::to_string(replicas_min)} {
     start_name_server("n1");
     start_member("slave", "broker-a", 1); // first, as cluster start does
     start_master();
@@ -133,7 +135,7 @@ void check_nothing_lost(const cluster& nodes, child_process& producer, receipts&
 } // namespace
 
 TEST_CASE("replication: config set reports each replica, and warns of a minimum that stops sends") {
-  pair nodes{"SYNC_MASTER"};
+  pair nodes{"SYNC_MASTER", 1};
   CHECK(nodes.ask({"config", "set", "fileReservedTime=168"}).size() == 2);
   const auto warns = [&](const char* assignment) {
     nodes.ask({"config", "set", assignment, "--dry-run"});
@@ -182,8 +184,20 @@ TEST_CASE("D6: synchronous double write loses nothing with the master's disk") {
   CHECK(acknowledged.count_lost(nodes, "orders") == 0);
 }
 
-TEST_CASE("D9: without its slave a synchronous master says so, and stores the message") {
+TEST_CASE("D20: by default, a synchronous master without its slave stores no send") {
   pair nodes{"SYNC_MASTER"};
+  nodes.kill("slave");
+  REQUIRE_FALSE(await_line(nodes, [](const json& line) {
+                  return line.dump().find("refuses sends") != std::string::npos;
+                }).is_null());
+  CHECK(nodes.command({"produce", "orders", "--count", "1"}).exit_code != 0);
+  const auto read = nodes.command(
+    {"consume", "orders", "--group", "g", "--from", "first", "--idle-exit", "1", "--json"});
+  CHECK(read.exit_code == 3); // idle, and nothing was consumed
+}
+
+TEST_CASE("D9: without its slave a synchronous master says so, and stores the message") {
+  pair nodes{"SYNC_MASTER", 1};
   nodes.kill("slave");
   const auto sent = nodes.ask({"produce", "orders", "--count", "1"});
   REQUIRE(sent.size() == 1);

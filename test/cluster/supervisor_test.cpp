@@ -47,7 +47,7 @@ TEST_CASE("node: its supervisor hears when it serves, and when it stops") {
   cafmq::test::temporary_directory directory;
   const supervisor above{directory / "notices"};
   cafmq::test::child_process node{{"/usr/bin/env", "NOTIFY_SOCKET=" + (directory / "notices"),
-                                   cafmq::test::program, "standalone", "--set",
+                                   cafmq::test::program, "standalone", "--memory", "--set",
                                    "namesrv.listenPort=0", "--set", "broker.listenPort=0", "--set",
                                    "console.listenPort=0"}};
   CHECK(above.hear() == "READY=1");

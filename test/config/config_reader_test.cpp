@@ -222,7 +222,7 @@ TEST_CASE("config: values that contradict one another are refused") {
 TEST_CASE("config: what is shown reads back to the same values, every key with its default") {
   auto values = standalone_settings();
   values.sections.insert("controller");
-  values.broker.store.flush_disk = flush_disk_type::sync_flush;
+  values.broker.store.flush_disk = flush_disk_type::async_flush;
   values.broker.namesrv_addr = {"a:1", "b:2"};
   const auto again = read_settings(to_json(values), "shown.json");
   CHECK(lines_of(again).empty());
@@ -259,6 +259,8 @@ TEST_CASE("field_table: setting a key changes that key and no other") {
     for (const auto& any : field_table())
       if (&any == &field)
         CHECK_MESSAGE(any.get(values) == other, field.path());
+      else if (field.path() == "broker.controllerAddr" && any.key == "brokerRole")
+        CHECK(to_text(any.get(values)) == "SYNC_MASTER"); // its default with controllers
       else
         CHECK_MESSAGE(any.get(values) == any.get(standalone_settings()), any.path());
   }

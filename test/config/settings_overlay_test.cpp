@@ -116,7 +116,7 @@ TEST_CASE_FIXTURE(overlay_stage, "settings_overlay: a reload that needs a restar
   }
   SUBCASE("the first controllers") {
     file.broker.controller_addr = {"127.0.0.1:9878"};
-    CHECK(faulty_keys(overlay.reload(file)) == texts{"broker.controllerAddr"});
+    CHECK(faulty_keys(overlay.reload(file)) == texts{"broker.brokerRole", "broker.controllerAddr"});
   }
   CHECK(store().file_reserved_time == 72h);
 }

@@ -13,7 +13,6 @@ TEST_CASE("store_fields: defaults are RocketMQ's") {
     {"maxHashSlotNum", "5000000"},
     {"maxIndexNum", "20000000"},
     {"messageIndexEnable", "true"},
-    {"flushDiskType", "ASYNC_FLUSH"},
     {"flushIntervalCommitLog", "500"},
     {"flushCommitLogLeastPages", "4"},
     {"flushCommitLogThoroughInterval", "10000"},

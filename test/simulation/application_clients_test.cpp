@@ -45,14 +45,14 @@ void check_passes(const story& scenario, const std::vector<std::uint64_t>& seeds
 
 TEST_CASE("application clients: no send fails when the master freezes") {
   check_passes(scenario_with(R"(
-    "brokers": {"broker-a": {"brokerRole": "SYNC_MASTER"}, "broker-a-2": {"slaveOf": "broker-a"}},
+    "brokers": {"broker-a": {"minInSyncReplicas": 1}, "broker-a-2": {"slaveOf": "broker-a"}},
     "steps": [{"at": "3s", "freeze": "broker-a"}],
     "expect": {"billing": {"within": "4s"}, "shop": {"failedSendsAtMost": 0, "pauseAtMost": "3s"}})"));
 }
 
 TEST_CASE("application clients: one proxy serves two broker names, across a failover") {
   auto scenario = scenario_with(R"(
-    "brokers": {"broker-a": {"brokerRole": "SYNC_MASTER"}, "broker-a-2": {"slaveOf": "broker-a"},
+    "brokers": {"broker-a": {"minInSyncReplicas": 1}, "broker-a-2": {"slaveOf": "broker-a"},
                 "broker-b": {}},
     "steps": [{"at": "4s", "kill": "broker-a"}],
     "expect": {"billing": {"within": "4s"}, "shop": {"failedSendsAtMost": 0, "pauseAtMost": "1s"}})");
@@ -63,7 +63,7 @@ TEST_CASE("application clients: one proxy serves two broker names, across a fail
 TEST_CASE("application clients: they leave a name server or proxy that freezes with the master") {
   auto scenario = scenario_with(R"(
     "nameServers": ["names-1", "names-2"],
-    "brokers": {"broker-a": {"brokerRole": "SYNC_MASTER"}, "broker-a-2": {"slaveOf": "broker-a"}},
+    "brokers": {"broker-a": {"minInSyncReplicas": 1}, "broker-a-2": {"slaveOf": "broker-a"}},
     "steps": [{"at": "3s", "freeze": ["broker-a", "names-1"]}],
     "expect": {"billing": {"within": "5s"}, "shop": {"pauseAtMost": "5s"}})");
   SUBCASE("directly") {}

@@ -19,6 +19,7 @@ struct replica_pair : simulation::simulated_cluster {
     config.store = simulation::small_store();
     config.broker_name = "a";
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     config.ha_transfer_batch_size = 64 * 1024;
     config.ha_fetches_in_flight = fetches;
     add_broker("a", config);

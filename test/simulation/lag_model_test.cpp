@@ -149,6 +149,7 @@ private:
     config.store = simulation::small_store();
     config.broker_name = "a";
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     for (const auto* name : {"a", "b"}) {
       ++config.broker_id;
       add_broker(name, config);

@@ -18,6 +18,7 @@ struct light_cluster : live_testing::live_stage {
     REQUIRE_FALSE(start("controller"));
     config.broker_name = "m";
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     config.store.enable_lmq = config.store.enable_multi_dispatch = true;
     config.store.max_lmq_consume_queue_num = 3;
     config.pull_requests_waiting_max = 3;

@@ -31,6 +31,7 @@ struct live_stage : simulation::simulated_cluster {
     add_name_server("names");
     REQUIRE_FALSE(start("names"));
     config.store = simulation::small_store();
+    config.store.flush_disk = flush_disk_type::async_flush; // so that a missing sync shows
     config.store.max_message_size = 1'000;
     config.broker_role = role;
     config.drain_grace_period = std::chrono::seconds{5};

@@ -46,6 +46,7 @@ struct replicas : simulation::simulated_cluster {
     config.broker_name = "a";
     config.broker_id = has_controller ? 1 : 0;
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     for (const auto* name : {"a", "b"}) {
       add_broker(name, config);
       ++config.broker_id;

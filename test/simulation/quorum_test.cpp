@@ -357,6 +357,7 @@ TEST_CASE("D31: a controller leader that hears no replica makes way for one that
   config.store = simulation::small_store();
   config.broker_name = "a";
   config.broker_id = 1;
+  config.min_in_sync_replicas = 1;
   s.add_broker("a", config);
   for (const auto* one : {"c1", "c2", "c3", "names", "a"})
     REQUIRE_FALSE(s.start(one));

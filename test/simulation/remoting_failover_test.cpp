@@ -44,6 +44,7 @@ struct replicated_cluster : simulation::simulated_cluster {
     config.store = simulation::small_store();
     config.broker_name = "a";
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     for (const std::string name : {"a", "a-2"}) {
       ++config.broker_id;
       add_broker(name, config);
@@ -218,6 +219,7 @@ TEST_CASE_FIXTURE(replicated_cluster, "remoting proxy: after its restart, a send
   broker_config config;
   config.store = simulation::small_store();
   config.broker_name = "b";
+  config.min_in_sync_replicas = 1;
   system.advance(400ms); // so the brokers dial at different times
   add_broker("b", config);
   REQUIRE_FALSE(start("b"));
@@ -436,6 +438,7 @@ TEST_CASE_FIXTURE(replicated_cluster,
   broker_config config;
   config.store = simulation::small_store();
   config.broker_name = "b";
+  config.min_in_sync_replicas = 1;
   add_broker("b", config);
   REQUIRE_FALSE(start("b"));
   sessions["b"] = inside("b", [&] {

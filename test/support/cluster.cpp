@@ -92,7 +92,7 @@ void cluster::start_member(const std::string& name, const std::string& broker, i
   }
   if (!controller_names_.empty()) {
     settings["controllerAddr"] = controllers();
-    settings["brokerRole"] = "SYNC_MASTER";
+    settings["minInSyncReplicas"] = 1; // most tests have a pair, and go on with one replica
   } else if (id > 0) {
     settings["brokerRole"] = "SLAVE";
   }

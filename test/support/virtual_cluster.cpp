@@ -120,6 +120,7 @@ listener_inbox::behavior_type listener(listener_pointer self,
 
 virtual_cluster::virtual_cluster(std::optional<std::uint64_t> seed) : cluster_(seed) {
   defaults.store = simulation::small_store();
+  defaults.store.flush_disk = flush_disk_type::async_flush; // so that a power cut takes something
   cluster_.network.usual.latency = {};
   cluster_.network.loses = [this](auto from, auto, const caf::message& what) {
     return without_locks_.contains(from) && what.match_elements<lock_queues>();

@@ -73,6 +73,18 @@ std::optional<std::string> repair_marked(const std::string& text) {
                           [](std::string_view one) { return mark_in(one).has_value(); });
 }
 
+/// An editor may have moved the key, and a disk may have changed some of its letters.
+bool has_traces_of_mark(std::string_view text) {
+  constexpr std::size_t searched_bytes = 64, changed_bytes_max = 4;
+  const auto opening = mark_opening();
+  std::size_t equal = 0;
+  for (std::size_t i = 0; i < std::min(opening.size(), text.size()); ++i)
+    equal += text[i] == opening[i] ? 1U : 0U;
+  return equal + changed_bytes_max >= opening.size()
+         || text.substr(0, searched_bytes).find('"' + std::string{checkpoint_key} + '"')
+              != std::string_view::npos;
+}
+
 void checkpoint_files::note_stored(file which, std::string_view text) {
   auto& one = at(which);
   one.bytes = text.size();

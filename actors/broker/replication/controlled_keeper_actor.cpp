@@ -12,7 +12,6 @@
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/broker/protocol/second_clock.hpp"
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
-#include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
 #include "actors/rules/quorum.hpp"
 #include "actors/rules/site_rules.hpp"
@@ -41,21 +40,14 @@ void change_to(
   pointer self, broker_duty duty, const std::function<void()>& then = [] {}) {
   auto& state = self->state;
   const auto epoch = state.now.epoch;
-  state.duty = duty;
   const auto master = duty == broker_duty::following ? state.now.address : std::string{};
   const bool is_lossless =
     state.election.is_lossless
     || (state.parts.was_handed_over && epoch == epoch_floor(state.parts.generation) + 1);
   const change_duty wanted{duty, epoch, master, !is_lossless, state.election.is_forced};
-  make_request(self, state.parts.host, caf::infinite, wanted)
-    .then(
-      [=](const duty_changed&) {
-        if (self->state.now.epoch == epoch && self->state.duty == duty) then();
-      },
-      [=](const caf::error& why) {
-        log::error("duty-change-failed", "the broker cannot become ", name_of(duty), ": ",
-                   sentence(why));
-      });
+  state.role->change(wanted, [=] {
+    if (self->state.now.epoch == epoch && self->state.role->current() == duty) then();
+  });
 }
 
 // -- leading --------------------------------------------------------------------------------------
@@ -70,26 +62,23 @@ void mark_epoch_start(pointer self) {
 }
 
 void lead_log_now(pointer self) {
-  const auto& state = self->state;
-  make_request(self, state.parts.commit_log, caf::infinite,
-               lead_log{state.now.epoch, rule_of(state.config)})
-    .then(
-      [=, epoch = state.now.epoch](const log_extent& log) {
-        if (self->state.now.epoch != epoch) return;
-        self->state.epoch_start = log.end;
-        self->state.is_verified = true;
-        self->send(self->state.parts.metadata_store, log_completed{});
-        require_members(self);
-        change_to(self, broker_duty::leading, [=] {
-          mark_epoch_start(self);
-          settle_members(self);
-        });
-      },
-      [=](const caf::error& why) {
-        // It reports no more, so that another member gets the office.
-        self->state.problem = "this broker cannot become the master: " + sentence(why);
-        log::error("cannot-lead", self->state.problem);
+  auto& state = self->state;
+  state.role->lead_log_in(
+    {state.now.epoch, rule_of(state.config)},
+    [=, epoch = state.now.epoch](const log_extent& log) {
+      if (self->state.now.epoch != epoch) return;
+      self->state.epoch_start = log.end;
+      self->state.is_verified = true;
+      require_members(self);
+      change_to(self, broker_duty::leading, [=] {
+        mark_epoch_start(self);
+        settle_members(self);
       });
+    },
+    [=](const caf::error& why) {
+      // It reports no more, so that another member gets the office.
+      self->state.problem = "this broker cannot become the master: " + sentence(why);
+    });
 }
 
 /// Without a response, only synchronous replication and a log that this process has verified show
@@ -127,8 +116,7 @@ void lead(pointer self, std::int32_t quorum) {
     if (one.id != state.config.broker_id) peers.emplace(one.id, one.address);
   state.members.begin(state.now, quorum, state.parts.identity.copy_id(),
                       self->clock().now() + state.lease);
-  state.duty = broker_duty::joining;
-  self->send(state.follower, stop_following{});
+  state.role->prepare_to_lead();
   const countdown open{3, [=, epoch = state.now.epoch](const caf::error&) {
                          if (self->state.now.epoch == epoch) lead_log_now(self);
                        }};
@@ -139,17 +127,16 @@ void lead(pointer self, std::int32_t quorum) {
 }
 
 void order_following(pointer self) {
-  const auto& state = self->state;
+  auto& state = self->state;
   if (state.now.epoch <= state.fence.epoch) return;
-  self->send(state.follower, follow_member{state.now.address, state.now.epoch, follow_mode::follow,
-                                           state.may_discard});
+  state.role->follow({state.now.address, state.now.epoch, follow_mode::follow, state.may_discard,
+                      state.doubtful_epoch});
 }
 
 void follow(pointer self) {
   auto& state = self->state;
   remember_master(self, state.parts.metadata_store, state.now.master, state.now.address);
-  stop_storing(state);
-  self->send(state.parts.source, require_copies{state.now.epoch, copy_rule::none, {}, false});
+  state.role->stop_leading(state.now.epoch);
   change_to(self, broker_duty::following, [=] { order_following(self); });
 }
 
@@ -177,7 +164,7 @@ void take_reign(pointer self, const reign& told, std::int32_t quorum) {
   if (told.epoch == state.now.epoch) {
     if (!is_master(state) || !state.members.learn(told, quorum)) return;
     state.now = told;
-    if (state.duty != broker_duty::joining) require_members(self);
+    if (state.role->current() != broker_duty::joining) require_members(self);
     settle_members(self);
     return;
   }
@@ -204,8 +191,11 @@ void take_directive(pointer self, const replica_directive& directive) {
   auto& state = self->state;
   const auto& told = directive.told;
   if (told.reign.broker.value != state.config.broker_name || is_void(state, told.reign)) return;
-  if (told.reign.epoch >= state.now.epoch && told.reign.epoch > 0)
+  const auto known = state.replicas.size();
+  if (told.reign.epoch >= state.now.epoch && told.reign.epoch > 0) {
     state.replicas = directive.replicas;
+    state.doubtful_epoch = directive.doubtful_epoch;
+  }
   take_reign(self, told.reign, directive.quorum);
   obey_fence(self, directive.fence);
   if (told.reign.epoch != state.now.epoch) return;
@@ -214,6 +204,8 @@ void take_directive(pointer self, const replica_directive& directive) {
   if (directive.may_discard) discard_and_follow(self);
   if (!is_master(state)) return;
   state.members.miss(told.gone);
+  if (known != state.replicas.size() && state.role->current() == broker_duty::leading)
+    require_members(self);
   settle_members(self);
 }
 
@@ -227,7 +219,7 @@ void resume(pointer self, const std::string& why) {
             log::as{"broker", state.config.broker_name}, " cannot become the master: ", why);
   state.successor = 0;
   state.election.is_lossless = true; // it follows itself
-  if (state.duty == broker_duty::pausing)
+  if (state.role->current() == broker_duty::pausing)
     change_to(self, broker_duty::leading, [=] { settle_members(self); });
 }
 
@@ -270,7 +262,7 @@ void await_successor(pointer self, const Whom& whom, std::chrono::milliseconds l
 /// A successor that cannot copy now would keep all sends waiting. So it shows first that it can.
 void begin_hand_over(pointer self, const hand_over& order) {
   auto& state = self->state;
-  const bool is_possible = state.duty == broker_duty::leading && state.successor == 0
+  const bool is_possible = state.role->current() == broker_duty::leading && state.successor == 0
                            && order.epoch == state.now.epoch
                            && std::ranges::binary_search(state.now.in_sync, order.successor)
                            && order.successor != state.config.broker_id;
@@ -294,7 +286,7 @@ void begin_hand_over(pointer self, const hand_over& order) {
 /// unconfirmed after that is part of the handover, too.
 caf::result<stood_down> stand_down_now(pointer self) {
   auto& state = self->state;
-  if (state.duty != broker_duty::leading || state.successor != 0 || state.has_stood_down)
+  if (state.role->current() != broker_duty::leading || state.successor != 0 || state.has_stood_down)
     return make_error(errc::is_slave, "this replica is not the master");
   state.has_stood_down = true;
   auto promise = self->make_response_promise<stood_down>();
@@ -327,10 +319,10 @@ std::vector<std::string> problems(pointer self) {
   if (!state.problem.empty()) result.push_back(state.problem);
   if (auto problem = controller_problem(self); !problem.empty())
     result.push_back(std::move(problem));
-  if (state.duty == broker_duty::leading && state.now.in_sync.size() < 2)
+  if (state.role->current() == broker_duty::leading && state.now.in_sync.size() < 2)
     result.push_back("no slave is in sync: if this broker stops, " + state.config.broker_name
                      + " has no master until it is back");
-  if (state.duty == broker_duty::following && !state.followed.problem.empty())
+  if (state.role->current() == broker_duty::following && !state.followed.problem.empty())
     result.push_back(state.followed.problem);
   return result;
 }
@@ -357,27 +349,28 @@ void note_slaves(controlled_keeper_state& state, const std::vector<std::int64_t>
 }
 
 caf::result<replication_status> describe(pointer self) {
-  const auto& state = self->state;
-  replication_status result{state.duty, state.config.broker_id, {}, -1, {}, problems(self)};
+  auto& state = self->state;
+  replication_status result{state.role->current(), state.config.broker_id, {}, -1, {},
+                            problems(self)};
   auto promise = self->make_response_promise<replication_status>();
-  auto fail = [=](caf::error& why) mutable { promise.deliver(std::move(why)); };
-  if (state.duty == broker_duty::following) {
+  auto fail = [=](const caf::error& why) mutable { promise.deliver(why); };
+  if (state.role->current() == broker_duty::following) {
     result.master = state.now.address;
     result.conflict = state.followed.conflict;
-    make_request(self, state.follower, caf::infinite, get_follow_state{})
-      .then(
-        [=](const follow_news& news) mutable {
-          result.behind_bytes = news.behind_bytes;
-          promise.deliver(std::move(result));
-        },
-        fail);
+    state.role->query_follower(
+      [=](const follow_news& news) mutable {
+        result.behind_bytes = news.behind_bytes;
+        promise.deliver(std::move(result));
+      },
+      fail);
     return promise;
   }
   make_request(self, state.parts.source, caf::infinite, get_copies{})
     .then(
       [=](const copies_status& copies) mutable {
         result.copies = copies.copies;
-        if (self->state.duty == broker_duty::leading) add_former_master(self, result.copies);
+        if (self->state.role->current() == broker_duty::leading)
+          add_former_master(self, result.copies);
         promise.deliver(std::move(result));
       },
       fail);
@@ -395,19 +388,15 @@ void start(pointer self, const broker_config& config, duty_keeper_parts parts) {
                + std::to_string(self->id());
   state.next_warning = self->clock().now() + warning_delay;
   stop_acknowledging(state);
-  state.follower = spawn_log_follower(
-    self->system(), replica_settings_of(config),
-    {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
-     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home, false,
-     false, state.parts.generation});
+  state.role.emplace(self, replica_settings_of(config), state.parts,
+                     replica_role::follower_options{state.parts.connector});
   self->send(self, keep_duty{});
 }
 
 void stop(pointer self) {
   auto& state = self->state;
   stop_acknowledging(state);
-  self->send_exit(state.follower, caf::exit_reason::user_shutdown);
-  state.follower = nullptr;
+  state.role.reset();
   state.controllers.clear();
   state.parts = {};
 }
@@ -430,14 +419,10 @@ inbox::behavior_type controlled_keeper_actor(pointer self, const broker_config& 
     [](const master_told&) {},
     [=](const follow_news& news) {
       self->state.followed = news;
-      if (news.state == follow_state::following)
-        self->send(self->state.parts.metadata_store, log_completed{});
+      self->state.role->take_follower_event(news);
       if (news.state == follow_state::following && news.behind_bytes == 0
           && !std::exchange(self->state.is_verified, true))
         report(self);
-      if (news.state == follow_state::refused)
-        log::warn("slave-cannot-follow", "this slave is not replicating from the master at ",
-                  log::as{"address", news.address}, ": ", news.problem);
     },
     [=](const copies_changed& news) {
       note_slaves(self->state, news.in_sync);

@@ -12,6 +12,7 @@
 #include "actors/broker/protocol/site_messages.hpp"
 #include "actors/broker/replication/controlled_keeper_actor.hpp"
 #include "actors/broker/replication/disk_watch.hpp"
+#include "actors/broker/replication/replica_role_actor.hpp"
 #include "actors/broker/replication/sync_members.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
@@ -45,7 +46,7 @@ struct controlled_keeper_state {
 
   broker_config config;
   duty_keeper_parts parts;
-  log_follower_handle follower;
+  std::optional<replica_role> role;
   std::vector<controller> controllers;
   std::size_t leading = 0;     ///< the controller that has answered last
   std::int64_t generation = 0; ///< of the set of controllers, as they have told last
@@ -68,9 +69,8 @@ struct controlled_keeper_state {
   epoch_fence obeyed_fence; ///< `log` is from after it stopped following
 
   log_position epoch_start; ///< while it leads
-  broker_duty duty = broker_duty::joining;
-  reign now;    ///< that this broker obeys
-  reign former; ///< before that; epoch 0: not known
+  reign now;                ///< that this broker obeys
+  reign former;             ///< before that; epoch 0: not known
   time_point now_since;
   /// The replicas in sync when this epoch began, which include a master that has just failed.
   /// 0 once that one has followed or was replaced.
@@ -78,9 +78,10 @@ struct controlled_keeper_state {
   sync_members members; ///< while it leads
   std::string problem;  ///< why it cannot lead
   follow_news followed;
-  bool is_verified = false;      ///< as in `replica_standing`
-  election_description election; ///< of this replica, while it is the master
-  bool may_discard = false;      ///< in this reign, as in `follow_member`
+  bool is_verified = false;        ///< as in `replica_standing`
+  election_description election;   ///< of this replica, while it is the master
+  bool may_discard = false;        ///< in this reign, as in `follow_member`
+  std::int64_t doubtful_epoch = 0; ///< the same
 
   std::int64_t successor = 0; ///< 0: no hand-over is under way
   time_point hand_over_end;
@@ -100,12 +101,7 @@ using pointer = inbox::stateful_pointer<controlled_keeper_state>;
 inline constexpr std::chrono::seconds warning_delay{5};
 
 inline copy_rule rule_of(const broker_config& config) {
-  return config.broker_role == broker_role_type::sync_master ? copy_rule::all_copies
-                                                             : copy_rule::none;
-}
-
-inline std::int32_t replicas_needed(const broker_config& config) {
-  return rule_of(config) == copy_rule::all_copies ? config.min_in_sync_replicas : 1;
+  return config.is_synchronous() ? copy_rule::all_copies : copy_rule::none;
 }
 
 inline bool is_master(const controlled_keeper_state& state) {

@@ -37,12 +37,17 @@ bool copy_table::hear(std::int64_t member, log_position position, log_position l
   if (position >= log_end) {
     one.caught_up = now;
     one.has_caught_up = true;
-  } else if (one.has_caught_up && position >= one.end_then) {
+  } else if (position >= one.end_then
+             && (one.has_caught_up || (one.has_begun && now - one.then < limits_.answer / 2))) {
     one.caught_up = one.then;
+    one.has_caught_up = true;
   }
   one.has_begun = true;
-  one.served = sent > position ? std::optional{now} : std::nullopt;
-  one.hangs = false;
+  // A slave fetches on while its disk syncs, so only a new position shows that it works.
+  if (sent <= position || position > one.position || !one.served) {
+    one.served = sent > position ? std::optional{now} : std::nullopt;
+    one.hangs = false;
+  }
   one.position = position;
   one.heard = now;
   if (position >= one.end_then || sent < one.end_then) {
@@ -81,6 +86,7 @@ std::vector<std::int64_t> copy_table::expire(time_point now) {
 copies_advanced copy_table::progress(log_position log_end) const {
   if (order_.rule == copy_rule::one_copy) {
     copies_advanced best;
+    best.replicas_min = replicas_min_;
     for (const auto& [member, one] : copies_) {
       if (!one.has_begun) continue;
       const auto as_far = std::ranges::count_if(copies_, [at = one.position](const auto& other) {
@@ -94,17 +100,20 @@ copies_advanced copy_table::progress(log_position log_end) const {
   }
   copies_advanced least{{INT64_MAX}, false};
   if (order_.rule == copy_rule::none) return least;
+  least.replicas_min = replicas_min_;
+  if (!order_.sets.empty()) least.copied_by_slaves = {INT64_MAX};
   for (const auto& set : order_.sets) {
     least.copied = std::min(least.copied, committed_in(set));
+    least.copied_by_slaves = std::min(least.copied_by_slaves, committed_in(set, {}));
     least.has_copies |= set.members.size() > 1;
   }
   least.replicas += static_cast<std::int32_t>(order_.members.size());
   return least;
 }
 
-log_position copy_table::committed_in(const replica_set& set) const {
-  const auto position_of = [this](std::int64_t member) {
-    if (member == master_) return log_position{INT64_MAX};
+log_position copy_table::committed_in(const replica_set& set, log_position at_master) const {
+  const auto position_of = [&](std::int64_t member) {
+    if (member == master_) return at_master;
     const auto found = copies_.find(member);
     return found == copies_.end() ? log_position{} : found->second.position;
   };

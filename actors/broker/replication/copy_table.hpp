@@ -55,8 +55,8 @@ public:
   std::vector<std::int64_t> expire(time_point now);
 
   copies_advanced progress(log_position log_end) const;
-  /// How much of the log is on the write quorum of `set`.
-  log_position committed_in(const replica_set& set) const;
+  /// How much of the log is on the write quorum of `set`, if the master has it up to `at_master`.
+  log_position committed_in(const replica_set& set, log_position at_master = {INT64_MAX}) const;
   std::vector<std::int64_t> in_sync(time_point now) const;
   const std::string& copy_id_of(std::int64_t member) const { return copies_.at(member).copy_id; }
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "actors/broker/replication/duty_keeper_state_actor.hpp"
-#include "actors/broker/replication/log_follower_actor.hpp"
 #include "actors/broker/replication/remember_master_actor.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
@@ -19,19 +18,10 @@ namespace duty_keeping {
 
 void change(pointer self, broker_duty duty, std::function<void()> then) {
   auto& state = self->state;
-  state.duty = duty;
   const bool may_lack_confirmed =
     duty == broker_duty::acting ? !state.is_waited_for : state.parts.identity.lacks_messages;
-  make_request(self, state.parts.host, caf::infinite,
-               change_duty{duty, 0, state.master, may_lack_confirmed, state.has_predecessor})
-    .then(
-      [=](const duty_changed&) {
-        if (then) then();
-      },
-      [=](const caf::error& why) {
-        log::warn("duty-change-failed", "the broker could not become ", name_of(duty), ": ",
-                  sentence(why));
-      });
+  state.role->change({duty, 0, state.master, may_lack_confirmed, state.has_predecessor},
+                     std::move(then));
 }
 
 namespace {
@@ -47,11 +37,11 @@ constexpr log_position everything{std::numeric_limits<std::int64_t>::max()};
 void follow(pointer self) {
   auto& state = self->state;
   if (state.master.empty()) return;
-  self->send(state.follower, follow_member{state.master, 0, follow_mode::follow});
+  state.role->follow({state.master, 0, follow_mode::follow});
 }
 
 bool may_stand_in(const keeper_state& state) {
-  return state.config.enable_slave_acting_master && state.duty == broker_duty::following
+  return state.config.enable_slave_acting_master && state.role->current() == broker_duty::following
          && state.is_lost && !state.has_other_log;
 }
 
@@ -102,8 +92,8 @@ void return_to_master(pointer self) {
 void hear_master(pointer self, const follow_news& news) {
   auto& state = self->state;
   const auto now = self->clock().now();
+  state.role->take_follower_event(news);
   if (news.state == follow_state::following) {
-    self->send(state.parts.metadata_store, log_completed{});
     remember_master(self, state.parts.metadata_store, 0, news.address);
     state.is_lost = false;
     if (!std::exchange(state.follows, true)) report_no_locks(self);
@@ -111,23 +101,21 @@ void hear_master(pointer self, const follow_news& news) {
     state.is_waited_for = news.is_waited_for;
     state.has_other_log = false;
     state.may_act = {};
-    if (state.duty == broker_duty::acting) return_to_master(self);
+    if (state.role->current() == broker_duty::acting) return_to_master(self);
     return;
   }
   if (news.state == follow_state::refused) {
     // It serves, but other messages. The offsets here would make its consumers skip some.
     state.is_lost = false;
     state.has_other_log = true;
-    if (state.duty == broker_duty::acting) change(self, broker_duty::following);
-    log::warn("slave-cannot-follow", "this slave is not replicating from the master at ",
-              log::as{"address", news.address}, ": ", news.problem);
+    if (state.role->current() == broker_duty::acting) change(self, broker_duty::following);
     return;
   }
   state.follows = false;
   if (news.is_own_fault) { // a full disk is no reason to take the master's consumers
     state.knows_locks = false;
     state.is_lost = false;
-    if (state.duty == broker_duty::acting) return_to_master(self);
+    if (state.role->current() == broker_duty::acting) return_to_master(self);
     return;
   }
   if (!std::exchange(state.is_lost, true)) state.lost_since = now;
@@ -153,7 +141,7 @@ caf::result<acting_ended> end_standing_in(pointer self, const end_acting& reques
   if (state.config.broker_id == 0 || request.broker.value != state.config.broker_name)
     return make_error(errc::invalid_parameter,
                       "this broker is not a slave of " + request.broker.value);
-  const bool has_acted = state.duty == broker_duty::acting;
+  const bool has_acted = state.role->current() == broker_duty::acting;
   // While it grants no locks, its owners must not replace the master's.
   const bool is_newer =
     has_acted && !state.config.lock_in_strict_mode && self->clock().now() >= state.locks_from;
@@ -190,43 +178,41 @@ void look_around(pointer self) {
   auto& state = self->state;
   const auto now = self->clock().now();
   const auto patience = state.parts.identity.lacks_messages ? recovery_patience : reunion_patience;
-  if (state.duty == broker_duty::joining && state.slaves.contains(state.asked)
+  if (state.role->current() == broker_duty::joining && state.slaves.contains(state.asked)
       && !state.awaits_slave && now - state.heard > patience)
-    make_request(self, state.follower, caf::infinite, get_follow_state{})
-      .then(
-        [=](const follow_news& news) {
-          auto& later = self->state;
-          // A long way to catch up is no silence.
-          if (std::exchange(later.news.behind_bytes, news.behind_bytes) != news.behind_bytes)
-            later.heard = self->clock().now();
-          else
-            ask_next_slave(self);
-        },
-        [](const caf::error&) {});
+    state.role->query_follower(
+      [=](const follow_news& news) {
+        auto& later = self->state;
+        // A long way to catch up is no silence.
+        if (std::exchange(later.news.behind_bytes, news.behind_bytes) != news.behind_bytes)
+          later.heard = self->clock().now();
+        else
+          ask_next_slave(self);
+      },
+      [](const caf::error&) {});
   if (now >= state.may_act && now - state.lost_since > master_patience) stand_in(self);
   self->delayed_send(self, keeper_tick_interval, keep_duty{});
 }
 
 caf::result<replication_status> describe(pointer self) {
   auto promise = self->make_response_promise<replication_status>();
-  const auto& state = self->state;
+  auto& state = self->state;
   replication_status status;
-  status.duty = state.duty;
+  status.duty = state.role->current();
   status.member = state.config.broker_id;
   if (state.config.broker_id > 0) {
     status.master = state.master;
-    make_request(self, state.follower, caf::infinite, get_follow_state{})
-      .then(
-        [=](const follow_news& news) mutable {
-          status.behind_bytes = news.behind_bytes;
-          status.conflict = news.conflict;
-          // Who stands in has no master to copy: that is why, and no problem.
-          const bool is_known =
-            status.duty == broker_duty::acting && news.state == follow_state::lost;
-          if (!news.problem.empty() && !is_known) status.problems.push_back(news.problem);
-          promise.deliver(std::move(status));
-        },
-        [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
+    state.role->query_follower(
+      [=](const follow_news& news) mutable {
+        status.behind_bytes = news.behind_bytes;
+        status.conflict = news.conflict;
+        // Who stands in has no master to copy: that is why, and no problem.
+        const bool is_known =
+          status.duty == broker_duty::acting && news.state == follow_state::lost;
+        if (!news.problem.empty() && !is_known) status.problems.push_back(news.problem);
+        promise.deliver(std::move(status));
+      },
+      [=](const caf::error& why) mutable { promise.deliver(why); });
     return promise;
   }
   make_request(self, state.parts.source, caf::infinite, get_copies{})
@@ -241,10 +227,12 @@ caf::result<replication_status> describe(pointer self) {
               status.copies.push_back({member, address, -1, 0, false});
         if (const auto& problem = self->state.problem; !problem.empty())
           status.problems.push_back(problem);
-        else if (status.copies.empty() && config.broker_role == broker_role_type::sync_master)
+        else if (status.copies.empty() && config.is_synchronous())
           status.problems.push_back("no slave replicates " + config.broker_name
-                                    + ", so its messages have only one replica; start a slave, or "
-                                      "set brokerRole to ASYNC_MASTER");
+                                    + (config.replicas_min() > 1
+                                         ? ", so it refuses sends"
+                                         : ", so its messages have only one replica")
+                                    + "; start a slave, or set brokerRole to ASYNC_MASTER");
         promise.deliver(std::move(status));
       },
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
@@ -253,8 +241,7 @@ caf::result<replication_status> describe(pointer self) {
 
 void stop(pointer self, caf::exit_msg& message) {
   auto& state = self->state;
-  self->send_exit(state.follower, message.reason);
-  state.follower = nullptr;
+  state.role.reset();
   state.parts = {};
   self->quit(std::move(message.reason));
 }
@@ -265,11 +252,9 @@ inbox::behavior_type duty_keeper_actor(pointer self, const broker_config& config
   auto& state = self->state;
   state.config = config;
   state.parts = std::move(parts);
-  state.follower = spawn_log_follower(
-    self->system(), replica_settings_of(config),
-    {state.parts.commit_log, state.parts.host, state.parts.connector, state.parts.address,
-     state.parts.identity.copy_id(), state.parts.identity.lacks_messages, state.parts.home,
-     state.parts.identity.is_replaced});
+  state.role.emplace(
+    self, replica_settings_of(config), state.parts,
+    replica_role::follower_options{state.parts.connector, state.parts.identity.is_replaced});
   self->set_exit_handler([=](caf::exit_msg& message) { stop(self, message); });
   const bool is_master = config.broker_id == 0;
   if (is_master)

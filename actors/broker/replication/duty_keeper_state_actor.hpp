@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/broker/replication/duty_keeper_actor.hpp"
+#include "actors/broker/replication/replica_role_actor.hpp"
 #include "messages/admin/promotion.hpp"
 #include "messages/copying.hpp"
 #include "messages/message_carrier.hpp"
@@ -39,8 +40,7 @@ struct keeper_state {
 
   broker_config config;
   duty_keeper_parts parts;
-  log_follower_handle follower;
-  broker_duty duty = broker_duty::joining;
+  std::optional<replica_role> role;
   std::string master; ///< whom a slave follows
   follow_news news;   ///< the follower's last
 

@@ -21,14 +21,14 @@ sync_members::policy policy_of(pointer self) {
   sync_members::policy result;
   if (rule_of(state.config) != copy_rule::all_copies) return result;
   if (!state.config.all_ack_in_sync_state_set)
-    result.quorum = std::max(state.config.min_in_sync_replicas, 2);
+    result.quorum = std::max(state.config.replicas_min(state.replicas.size()), 2);
   const auto slaves = std::ranges::count_if(
     state.replicas, [&](const auto& one) { return one.id != state.config.broker_id; });
   const auto has_lasted = [now = self->clock().now()](const auto& since, auto limit) {
     return since && now - *since >= limit;
   };
   if (slaves > 1 && !has_lasted(state.withholding_since, grant_patience))
-    result.members_min = static_cast<std::size_t>(state.config.min_in_sync_replicas);
+    result.members_min = static_cast<std::size_t>(state.config.replicas_min(state.replicas.size()));
   result.drops_stopped = has_lasted(state.hiding_since, delivery_patience)
                          || has_lasted(state.withholding_since, delivery_patience);
   return result;
@@ -50,14 +50,14 @@ void require_members(pointer self) {
   const auto& state = self->state;
   self->send(state.parts.source,
              require_copies{state.now.epoch, rule_of(state.config), state.members.available(), true,
-                            state.members.required(), state.epoch_start});
+                            state.members.required(), state.epoch_start, state.replicas.size()});
 }
 
 /// D30: a new set is waited for, and has every acknowledged record, before the controllers hear of
 /// it.
 void settle_members(pointer self) {
   auto& state = self->state;
-  if (state.duty != broker_duty::leading) return;
+  if (state.role->current() != broker_duty::leading) return;
   const auto available = state.members.available();
   const auto next = state.members.next_change(self->clock().now(), policy_of(self));
   if (next || available != state.members.available()) require_members(self);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "actors/broker/replication/learner_requests_actor.hpp"
-#include "actors/broker/replication/log_follower_actor.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/copying.hpp"
 #include "messages/user_exchange.hpp"
@@ -19,26 +18,24 @@ constexpr std::chrono::seconds users_limit{5};
 /// Its master responds five times a second.
 constexpr std::chrono::milliseconds master_patience{5'000};
 
-template <class Message>
-void tell(caf::scheduled_actor* self, const log_follower_handle& to, Message message) {
-  to->eq_impl(caf::make_message_id(), self->ctrl(), self->context(), std::move(message));
+replica_settings learner_settings(const broker_config& config) {
+  auto own = replica_settings_of(config);
+  own.ha_housekeeping_interval = std::min(own.ha_housekeeping_interval, master_patience);
+  return own;
+}
+
+duty_keeper_parts in_generation(duty_keeper_parts parts, std::int64_t generation) {
+  parts.generation = generation;
+  return parts;
 }
 
 } // namespace
 
 learner_role::learner_role(caf::scheduled_actor* self, const broker_config& config,
                            const site_coordinator_parts& parts, std::int64_t generation)
-    : self_(self), cluster_(config.broker_cluster_name), parts_(parts) {
-  auto own = replica_settings_of(config);
-  own.ha_housekeeping_interval = std::min(own.ha_housekeeping_interval, master_patience);
-  const auto& duty = parts.duty;
-  follower_ = spawn_log_follower(self->system(), own,
-                                 {duty.commit_log, duty.host, parts.master_connector, duty.address,
-                                  duty.identity.copy_id(), duty.identity.lacks_messages, duty.home,
-                                  false, true, generation});
-}
-
-learner_role::~learner_role() { caf::anon_send_exit(follower_, caf::exit_reason::user_shutdown); }
+    : self_(self), cluster_(config.broker_cluster_name), parts_(parts),
+      role_(self, learner_settings(config), in_generation(parts.duty, generation),
+            {parts.master_connector, false, true}) {}
 
 void learner_role::follow(const std::string& master) {
   auto& now = *known_;
@@ -47,17 +44,16 @@ void learner_role::follow(const std::string& master) {
     now.news.state = follow_state::lost;
     now.users_source = nullptr;
     now.next_users = {};
-    tell(self_, follower_, follow_member{master});
+    role_.follow({master});
   }
   if (now.master.empty()) return;
-  make_request(self_, follower_, caf::infinite, get_follow_state{})
-    .then(
-      [to = known_](follow_news& news) {
-        news.complete_at = std::max(news.complete_at, to->news.complete_at);
-        to->has_followed |= news.state == follow_state::following;
-        to->news = std::move(news);
-      },
-      [](const caf::error&) {});
+  role_.query_follower(
+    [to = known_](follow_news news) {
+      news.complete_at = std::max(news.complete_at, to->news.complete_at);
+      to->has_followed |= news.state == follow_state::following;
+      to->news = std::move(news);
+    },
+    [](const caf::error&) {});
   if (follows(now.master) && self_->clock().now() >= now.next_users) fetch_users([](bool) {});
 }
 
@@ -100,9 +96,8 @@ void learner_role::fetch_users(const std::function<void(bool)>& then) {
 }
 
 void learner_role::stop(const std::function<void()>& then) {
-  tell(self_, follower_, stop_following{});
-  make_request(self_, follower_, caf::infinite, get_follow_state{})
-    .then([=](const follow_news&) { then(); }, [=](const caf::error&) { then(); });
+  role_.stop_following();
+  role_.query_follower([=](const follow_news&) { then(); }, [=](const caf::error&) { then(); });
 }
 
 bool learner_role::follows(const std::string& master) const {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "actors/broker/replication/replica_role_actor.hpp"
 #include "actors/broker/replication/site_coordinator_actor.hpp"
 #include "messages/copying.hpp"
 #include "messages/sites.hpp"
@@ -16,9 +17,6 @@ class learner_role {
 public:
   learner_role(caf::scheduled_actor* self, const broker_config& config,
                const site_coordinator_parts& parts, std::int64_t generation);
-  ~learner_role();
-  learner_role(const learner_role&) = delete;
-  learner_role& operator=(const learner_role&) = delete;
 
   /// Call it several times a second. An empty address changes nothing.
   void follow(const std::string& master);
@@ -27,6 +25,7 @@ public:
   /// `then` when it appends nothing more.
   void stop(const std::function<void()>& then);
 
+  void take_follower_event(const follow_news& event) { role_.take_follower_event(event); }
   bool follows(const std::string& master) const;
   /// Whether its log has been compared with a master's, so that all the rest is set aside.
   bool has_followed() const { return known_->has_followed; }
@@ -53,7 +52,7 @@ private:
   caf::scheduled_actor* self_;
   std::string cluster_;
   site_coordinator_parts parts_;
-  log_follower_handle follower_;
+  replica_role role_;
   std::shared_ptr<known> known_ = std::make_shared<known>();
 };
 

@@ -14,12 +14,14 @@
 #include "actors/broker/replication/log_follower_state_actor.hpp"
 #include "actors/broker/replication/piece_end.hpp"
 #include "actors/rules/log_origin.hpp"
+#include "actors/rules/quorum.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/admin/settings.hpp"
 #include "messages/message_carrier.hpp"
+#include "messages/storing.hpp"
 
 namespace cafmq::copying {
 
@@ -120,6 +122,25 @@ void finish_fetch(follower_pointer self) {
   copy_next(self);
 }
 
+void fetch(follower_pointer self);
+
+/// The fetch after a sync carries its position. Each sync follows a piece that has used up one, so
+/// the open fetches stay bounded.
+void await_sync(follower_pointer self) {
+  auto& state = self->state;
+  if (state.confirmed >= state.appended || std::exchange(state.awaits_sync, true)) return;
+  ask<log_synced>(
+    self, state.parts.commit_log, sync_log{state.confirmed + 1}, [=](const log_synced& synced) {
+      auto& now = self->state;
+      now.awaits_sync = false;
+      now.confirmed = std::max(now.confirmed, std::min(synced.end, now.appended));
+      if (now.fetches < ha_fetches_in_flight_max && now.order.mode == follow_mode::follow)
+        fetch(self);
+      await_sync(self);
+      copy_next(self);
+    });
+}
+
 void take_piece(follower_pointer self, const log_piece& piece) {
   auto& state = self->state;
   if (piece.from != state.received)
@@ -129,7 +150,7 @@ void take_piece(follower_pointer self, const log_piece& piece) {
   state.last.behind_bytes = std::max<std::int64_t>(0, piece.end - state.received);
   if (state.last.behind_bytes == 0) state.last.is_overtaken = false;
   const bool is_idle = piece.bytes.empty() && piece.deletions.empty();
-  if (is_idle && state.appended >= piece.end) state.last.complete_at = state.heard;
+  if (is_idle && state.confirmed >= piece.end) state.last.complete_at = state.heard;
   if (is_idle && state.order.mode == follow_mode::catch_up && !state.wants_metadata)
     return tell(self, follow_state::caught_up);
   if (is_idle && piece.confirmed.value == 0) return finish_fetch(self);
@@ -137,31 +158,50 @@ void take_piece(follower_pointer self, const log_piece& piece) {
                      [=](const copy_appended& copied) {
                        self->state.retry = retry_first;
                        self->state.appended = copied.end;
+                       if (!copied.awaits_sync) self->state.confirmed = copied.end;
+                       await_sync(self);
                        finish_fetch(self);
                      });
 }
 
+void fetch(follower_pointer self) {
+  auto& state = self->state;
+  const bool may_wait = state.order.mode == follow_mode::follow;
+  ++state.fetches;
+  ask<log_piece>(
+    self, state.master,
+    copy_log{state.config.broker_id, state.order.reign, state.confirmed,
+             state.config.ha_transfer_batch_size,
+             may_wait ? state.config.ha_send_heartbeat_interval : std::chrono::milliseconds{0}},
+    [=](const log_piece& piece) { take_piece(self, piece); });
+}
+
+/// While a sync runs, it fetches just enough that the next sync finds the newest records here.
+std::int32_t fetches_wanted(const log_follower_state& state) {
+  constexpr std::int64_t unsynced_bytes_max = std::int64_t{64} << 20;
+  if (!state.awaits_sync) return state.fetches_max;
+  if (state.order.mode != follow_mode::follow
+      || state.appended - state.confirmed > unsynced_bytes_max)
+    return 0;
+  return std::clamp(state.fetches_max - 1, 1, ha_fetches_in_flight_max - 2);
+}
+
 void copy_next(follower_pointer self) {
   auto& state = self->state;
-  if (state.catches_up_at && state.appended >= *state.catches_up_at) {
+  if (state.catches_up_at && state.confirmed >= *state.catches_up_at) {
     state.catches_up_at.reset();
     auto news = state.last;
     news.behind_bytes = 0;
     if (state.keeper) self->send(state.keeper, std::move(news));
   }
-  const bool may_wait = state.order.mode == follow_mode::follow;
-  for (; state.fetches < state.fetches_max; ++state.fetches)
-    ask<log_piece>(
-      self, state.master,
-      copy_log{state.config.broker_id, state.order.reign, state.appended,
-               state.config.ha_transfer_batch_size,
-               may_wait ? state.config.ha_send_heartbeat_interval : std::chrono::milliseconds{0}},
-      [=](const log_piece& piece) { take_piece(self, piece); });
+  while (state.fetches < fetches_wanted(state))
+    fetch(self);
 }
 
 void begin_fetching(follower_pointer self, log_position from) {
   auto& state = self->state;
-  state.received = state.appended = from;
+  state.received = state.appended = state.confirmed = from;
+  state.awaits_sync = false;
   state.fetches = 0;
   state.fetches_max = state.parts.is_learner                    ? ha_fetches_in_flight_max
                       : state.order.mode == follow_mode::follow ? state.config.ha_fetches_in_flight
@@ -216,8 +256,7 @@ copy_plan choose_plan(log_follower_state& state, const log_extent& own, const fo
   order.may_discard |=
     !own.epochs.empty() && own.epochs.back().number < epoch_floor(state.parts.generation);
   if (order.reign > 0 && !order.may_discard) {
-    state.is_master_stale |=
-      loses_to_stale_master(own, other, state.config.broker_role == broker_role_type::sync_master);
+    state.is_master_stale |= loses_to_stale_master(own, other, state.config.is_synchronous());
     if (state.is_master_stale)
       return {copy_plan::how::refuse,
               stale_master_problem(state.config.broker_name, state.config.broker_id), false,
@@ -238,6 +277,13 @@ bool replaces_damaged_end(const log_follower_state& state, const log_extent& own
   return state.parts.lacks_messages && can_replace_damaged_end(own, other);
 }
 
+/// D24: a replica hears only later, or never, that its last records were acknowledged. If they
+/// were, the master has them, unless it was elected with a vote that an old copy of a store may
+/// have cast.
+bool may_be_acknowledged(const log_follower_state& state, const log_extent& own) {
+  return state.config.is_synchronous() && tip_at(own, own.end).epoch < state.order.doubtful_epoch;
+}
+
 /// A diverged end is set aside first, and by itself: what is copied again after that is no loss.
 void begin_as_planned(follower_pointer self, const log_extent& own, const followed_log& other,
                       const copy_plan& plan) {
@@ -253,6 +299,7 @@ void begin_as_planned(follower_pointer self, const log_extent& own, const follow
   how.deletions = other.deletions;
   how.is_anew = is_anew;
   how.is_redundant = plan.is_redundant;
+  how.may_be_acknowledged = may_be_acknowledged(state, own);
   how.begin = other.log.begin;
   how.queue_starts = other.queue_starts;
   state.wants_metadata = (is_anew || state.parts.is_replaced) && state.other.snapshot == no_offset
@@ -262,7 +309,7 @@ void begin_as_planned(follower_pointer self, const log_extent& own, const follow
       return introduce_sound_part(self, kept);
     self->state.parts.lacks_messages = false;
     self->state.logs_differ = self->state.has_misfit = false;
-    copy_retained(self, {}, kept.begin, [=] {
+    const auto begin_copying = [=](const log_synced&) {
       const bool follows = self->state.order.mode == follow_mode::follow;
       // The first piece may be long in coming: the master has no news.
       self->state.last.behind_bytes = std::max<std::int64_t>(0, other.log.end - kept.end);
@@ -271,6 +318,10 @@ void begin_as_planned(follower_pointer self, const log_extent& own, const follow
       if (follows && kept.end < other.log.end) self->state.catches_up_at = other.log.end;
       begin_fetching(self, kept.end);
       follow_metadata(self);
+    };
+    // The first fetch confirms all that the log has.
+    copy_retained(self, {}, kept.begin, [=] {
+      ask<log_synced>(self, self->state.parts.commit_log, sync_log{}, begin_copying);
     });
   });
 }
@@ -375,6 +426,7 @@ void obey(follower_pointer self, const follow_member& order) {
                        && state.order.reign == order.reign && state.order.mode == order.mode;
   if (is_same) { // said again, because the other one was heard of
     state.order.may_discard = order.may_discard;
+    state.order.doubtful_epoch = order.doubtful_epoch;
     state.retry = retry_first;
     if (!state.is_under_way) dial(self);
     return;

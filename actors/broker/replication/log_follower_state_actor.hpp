@@ -37,8 +37,10 @@ struct log_follower_state {
 
   // Of this attempt.
   log_description other;
-  log_position received;    ///< the next piece begins here
-  log_position appended;    ///< all that a fetch may acknowledge
+  log_position received; ///< the next piece begins here
+  log_position appended;
+  log_position confirmed;   ///< all that a fetch may acknowledge
+  bool awaits_sync = false; ///< it has asked the commit log for the next one
   std::int32_t fetches = 0; ///< sent, and their pieces not appended yet
   std::int32_t fetches_max = 1;
 };

@@ -82,6 +82,8 @@ struct log_source_state {
   duty_keeper_handle keeper; ///< who gave the order
   bool watches_log = false;
   log_position log_end;
+  log_position offered;    ///< slaves get the log up to here
+  bool wants_sync = false; ///< as in `log_piece`
   std::vector<std::int64_t> told_in_sync;
 
   std::map<std::int64_t, caf::actor_addr> followers;
@@ -95,18 +97,24 @@ struct log_source_state {
 
 using source_pointer = source_inbox::stateful_pointer<log_source_state>;
 
-void use_settings(log_source_state& state, const replica_settings& config) {
-  state.config = config;
+/// Without controllers, all that ever followed count.
+std::size_t known_replicas(const log_source_state& state) {
+  if (state.order.rule == copy_rule::all_copies) return state.order.known_replicas;
+  return state.addresses.size() + (state.addresses.contains(state.config.broker_id) ? 0 : 1);
+}
+
+void update_limits(log_source_state& state) {
+  const auto& config = state.config;
   state.copies.set_limits({config.ha_housekeeping_interval, config.ha_max_time_slave_not_catchup,
                            config.ha_slave_fallbehind_max},
-                          config.min_in_sync_replicas);
+                          config.replicas_min(known_replicas(state)));
 }
 
 /// The commit log hears how far the copies are, the keeper who is in sync.
 void tell_progress(source_pointer self) {
   auto& state = self->state;
-  if (state.parts.live.has_news())
-    use_settings(state, replica_settings_of(state.parts.live.take()));
+  if (state.parts.live.has_news()) state.config = replica_settings_of(state.parts.live.take());
+  update_limits(state);
   if (state.order.rule != copy_rule::none)
     self->send(state.parts.commit_log, state.copies.progress(state.log_end));
   auto in_sync = state.copies.in_sync(self->clock().now());
@@ -137,12 +145,13 @@ void settle_ends(source_pointer self) {
 }
 
 /// The commit log has heard of the set before this query, so what it acknowledged without it lies
-/// before the end that it reports.
+/// before the end that it reports. The set counts on the master's own disk up to there.
 caf::result<copy_complete> await_set(source_pointer self, const replica_set& set) {
   auto promise = self->make_response_promise<copy_complete>();
-  make_request(self, self->state.parts.commit_log, caf::infinite, get_log_extent{})
+  make_request(self, self->state.parts.commit_log, caf::infinite,
+               sync_log{.only_if_required = true})
     .then(
-      [=](const log_extent& log) {
+      [=](const log_synced& log) {
         self->state.waiting_ends.push_back({set, log.end, promise, true});
         settle_ends(self);
       },
@@ -188,10 +197,12 @@ void lose(source_pointer self, std::int64_t member) {
   tell_progress(self);
 }
 
-void answer_first(log_source_state::fetch_queue& fetches, caf::expected<log_piece> piece) {
+void answer_first(const log_source_state& state, log_source_state::fetch_queue& fetches,
+                  caf::expected<log_piece> piece) {
   auto promise = std::move(fetches.waiting.front().promise);
   fetches.waiting.pop_front();
   if (piece) {
+    piece->wants_sync = state.wants_sync;
     fetches.sent = std::max(fetches.sent, end_of(*piece));
     promise.deliver(std::move(*piece));
   } else {
@@ -227,7 +238,7 @@ void read_cold(source_pointer self, const copy_log& wanted) {
     const auto found = self->state.fetches.find(member);
     if (found == self->state.fetches.end() || found->second.cold_read != number) return;
     found->second.cold_read = 0;
-    answer_first(found->second, std::move(piece));
+    answer_first(self->state, found->second, std::move(piece));
     serve(self, member);
   };
   make_request(self, state.parts.cold_reader, caf::infinite, wanted)
@@ -240,19 +251,21 @@ void serve(source_pointer self, std::int64_t member, log_piece& last) {
   auto& state = self->state;
   auto& fetches = state.fetches.at(member);
   while (!fetches.waiting.empty() && fetches.cold_read == 0
-         && (fetches.sent < state.log_end || state.deletions.contains(member))) {
+         && (fetches.sent < state.offered || state.deletions.contains(member))) {
     state.copies.serve(member, self->clock().now());
     auto wanted = fetches.waiting.front().request;
     wanted.from = fetches.sent;
+    wanted.bytes_max = static_cast<std::int32_t>(
+      std::clamp<std::int64_t>(state.offered - wanted.from, 1, wanted.bytes_max));
     if (auto news = state.deletions.extract(member); !news.empty())
-      answer_first(fetches,
+      answer_first(state, fetches,
                    log_piece{wanted.from, {}, state.log_end, {}, false, std::move(news.mapped())});
     else if (state.parts.view->is_log_cold(wanted.from))
       read_cold(self, wanted);
     else if (auto piece = read_recent(*state.parts.view, wanted, last); piece && piece->is_damaged)
       read_cold(self, wanted); // which has it repaired first
     else
-      answer_first(fetches, std::move(piece));
+      answer_first(state, fetches, std::move(piece));
   }
 }
 
@@ -293,6 +306,8 @@ caf::result<log_piece> take_request(source_pointer self, copy_log& request) {
 void grow(source_pointer self, const log_grown& news) {
   auto& state = self->state;
   state.log_end = news.end;
+  state.offered = news.end + -news.withheld_bytes;
+  state.wants_sync = news.wants_sync;
   if (!news.deletions.empty())
     for (const auto& [member, follower] : state.followers) {
       auto& known = state.deletions[member];
@@ -380,6 +395,7 @@ void obey(source_pointer self, const require_copies& order) {
   state.keeper = caf::actor_cast<duty_keeper_handle>(self->current_sender());
   const bool is_other_reign = order.reign != state.order.reign || !order.may_serve;
   state.order = order;
+  update_limits(state);
   state.copies.require(order, state.config.broker_id);
   if (is_other_reign) // they have to ask the master of this reign, whoever that is
     for (const auto& [member, follower] : std::map{state.followers})
@@ -401,7 +417,7 @@ void look_around(source_pointer self) {
            && fetches.waiting.front().deadline <= now) {
       state.copies.serve(member, now);
       answer_first(
-        fetches,
+        state, fetches,
         log_piece{fetches.sent, {}, state.log_end, state.parts.view->confirmed_end(), false, {}});
     }
   settle_early_followers(self);
@@ -439,8 +455,9 @@ source_inbox::behavior_type log_source_actor(source_pointer self, const replica_
   auto& state = self->state;
   state.parts = std::move(parts);
   state.addresses = state.parts.members;
-  use_settings(state, config);
-  state.log_end = state.parts.view->extent().end;
+  state.config = config;
+  update_limits(state);
+  state.log_end = state.offered = state.parts.view->extent().end;
   self->set_down_handler([=](caf::down_msg& down) { bury_follower(self, down.source); });
   self->set_exit_handler([=](caf::exit_msg& message) {
     stop(self);

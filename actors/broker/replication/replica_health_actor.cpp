@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/replication/controlled_keeper_state_actor.hpp"
+#include "actors/rules/quorum.hpp"
 #include "actors/support/log.hpp"
 
 // What a replica finds out about itself for the controllers.
@@ -25,9 +26,10 @@ replica_fault fault_of(const controlled_keeper_state& state, caf::actor_clock::t
   const auto disk = state.disk.fault(now, state.lease);
   // The controllers may still hear a master that does not hear them, and so has no lease.
   const bool is_unanswered = state.answered && now - *state.answered > state.lease * 3 / 4;
-  const bool lacks_quorum =
-    state.duty == broker_duty::leading
-    && (is_unanswered || 1 + std::ssize(state.members.available()) < replicas_needed(state.config));
+  const bool lacks_quorum = state.role->current() == broker_duty::leading
+                            && (is_unanswered
+                                || 1 + std::ssize(state.members.available())
+                                     < state.config.replicas_min(state.replicas.size()));
   const bool disk_works = disk == replica_fault::none || disk == replica_fault::slow_disk;
   return lacks_quorum && disk_works ? replica_fault::no_quorum : disk;
 }
@@ -57,14 +59,13 @@ replica_condition condition_of(pointer self) {
   assert(self->state.log);
   const auto& state = self->state;
   replica_condition result;
-  result.tip.end = state.log->end;
-  for (const auto& epoch : state.log->epochs) {
-    if (epoch.start < state.log->end) result.tip.epoch = epoch.number;
-    result.newest_epoch = epoch.number;
-  }
+  result.tip = tip_at(*state.log, state.log->end);
+  result.acknowledged = tip_at(*state.log, state.log->acknowledged);
+  result.stable = tip_at(*state.log, std::min(state.log->acknowledged, state.log->synced));
+  if (!state.log->epochs.empty()) result.newest_epoch = state.log->epochs.back().number;
   result.log_id = state.log_id;
   result.fault = fault_of(state, self->clock().now());
-  result.replicas_min = replicas_needed(state.config);
+  result.replicas_min = state.config.replicas_min(state.replicas.size());
   result.reachable.assign(state.probes.reachable.begin(), state.probes.reachable.end());
   result.fence = state.obeyed_fence;
   if (state.parts.counters)
@@ -80,7 +81,8 @@ void take_health(pointer self, const log_health& health) {
   };
   track(state.hiding_since, health.hides_deliveries);
   track(state.withholding_since, health.withholds_grants);
-  track(state.refusing_since, health.refuses_grants && state.duty == broker_duty::leading);
+  track(state.refusing_since,
+        health.refuses_grants && state.role->current() == broker_duty::leading);
 }
 
 void hand_over_for_grants(pointer self) {
@@ -136,14 +138,13 @@ void obey_fence(pointer self, const epoch_fence& fence) {
     self->state.obeyed_fence = fence;
     report_now(self);
   };
-  self->send(state.follower, stop_following{});
-  make_request(self, state.follower, caf::infinite, get_follow_state{})
-    .then(
-      [=](const follow_news&) {
-        make_request(self, self->state.parts.commit_log, caf::infinite, get_log_health{})
-          .then(vote, fail);
-      },
-      fail);
+  state.role->stop_following();
+  state.role->query_follower(
+    [=](const follow_news&) {
+      make_request(self, self->state.parts.commit_log, caf::infinite, get_log_health{})
+        .then(vote, fail);
+    },
+    fail);
 }
 
 } // namespace cafmq::controlled_keeper

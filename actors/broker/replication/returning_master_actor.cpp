@@ -21,19 +21,14 @@ namespace {
 
 void lead(pointer self) {
   auto& state = self->state;
-  const auto rule = state.config.broker_role == broker_role_type::sync_master ? copy_rule::one_copy
-                                                                              : copy_rule::none;
-  make_request(self, state.parts.commit_log, caf::infinite, lead_log{0, rule})
-    .then(
-      [=](const log_extent&) {
-        self->send(self->state.parts.metadata_store, log_completed{});
-        self->send(self->state.parts.source, require_copies{0, rule, {}, true});
-        change(self, broker_duty::leading);
-      },
-      [=](caf::error& why) {
-        log::error("cannot-lead", "the broker cannot become the master: ", sentence(why));
-        self->quit(std::move(why));
-      });
+  const auto rule = state.config.is_synchronous() ? copy_rule::one_copy : copy_rule::none;
+  state.role->lead_log_in(
+    {0, rule},
+    [=](const log_extent&) {
+      self->send(self->state.parts.source, require_copies{0, rule, {}, true});
+      change(self, broker_duty::leading);
+    },
+    [=](const caf::error& why) { self->quit(why); });
 }
 
 /// Groups went on at a slave that stood in: what it says counts. Else it has a copy, and of each
@@ -59,7 +54,7 @@ void take_progress(pointer self) {
 /// From here on consumers wait until this broker leads: some milliseconds.
 void end_reunion(pointer self) {
   auto& state = self->state;
-  self->send(state.follower, stop_following{});
+  state.role->stop_following();
   state.open_answers = state.slaves.size();
   if (state.slaves.empty()) return take_progress(self);
   auto close_one = [=] {
@@ -168,7 +163,7 @@ void ask_next_slave(pointer self) {
   state.asked = next->first;
   state.awaits_slave = state.parts.identity.is_replaced && !planted(bug::elect_the_first_replica);
   state.heard = self->clock().now();
-  self->send(state.follower, follow_member{next->second, 0, follow_mode::catch_up});
+  state.role->follow({next->second, 0, follow_mode::catch_up});
 }
 
 caf::result<reign> stop_waiting(pointer self, const force_master& request) {

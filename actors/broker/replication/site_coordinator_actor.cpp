@@ -72,6 +72,11 @@ bool has_name_of_other_site(const coordinator_state& state) {
          > 0;
 }
 
+std::size_t own_replicas(const coordinator_state& state) {
+  return static_cast<std::size_t>(std::ranges::count(
+    state.directory->view().own, broker_name{state.config.broker_name}, &site_replica::broker));
+}
+
 site_replica own_entry(const coordinator_state& state) {
   const auto& parts = state.parts;
   site_replica result{.site = state.config.site_name,
@@ -82,8 +87,7 @@ site_replica own_entry(const coordinator_state& state) {
                       .is_master = state.role.is_active && parts.duty.counters->is_master,
                       .epoch = parts.view->log_epoch(),
                       .log_end = parts.view->extent().end,
-                      .replicas_min = state.config.min_in_sync_replicas,
-                      .configured_replicas_min = parts.configured_replicas_min};
+                      .replicas_min = state.config.replicas_min(own_replicas(state))};
   if (state.learner) state.learner->describe(result);
   if (auto failure = state.directory->failure(); !failure.empty())
     result.problem = (state.config.has_other_site() ? "the other site cannot be reached ("
@@ -421,12 +425,9 @@ caf::result<replication_status> describe(pointer self) {
 
 void take_follower_event(pointer self, const follow_news& notification) {
   auto& duty = self->state.parts.duty;
-  if (notification.state == follow_state::refused)
-    log::warn("slave-cannot-follow", "this learner is not replicating from the master at ",
-              log::as{"address", notification.address}, ": ", notification.problem);
-  if (notification.state != follow_state::following) return;
-  duty.identity.lacks_messages = duty.identity.is_replaced = false;
-  self->send(duty.metadata_store, log_completed{});
+  if (self->state.learner) self->state.learner->take_follower_event(notification);
+  if (notification.state == follow_state::following)
+    duty.identity.lacks_messages = duty.identity.is_replaced = false;
 }
 
 void take_down(pointer self, const caf::down_msg& down) {

@@ -14,7 +14,6 @@ struct site_coordinator_parts {
   access_keeper_handle access;       ///< null: the broker has no users
   std::shared_ptr<const store_view> view;
   wall_clock clock;
-  std::int32_t configured_replicas_min = 1;
 };
 
 /// Starts the role coordinator of a learner, or of a replica of a cluster with two sites. While its

@@ -15,8 +15,6 @@ public:
   /// Before each message to the log.
   void expect(const caf::mailbox_element& message);
 
-  /// A log that syncs for each send always waits for the disk.
-  virtual void allow_visits(bool allowed) = 0;
   virtual void flush_begins() = 0;
   virtual void flush_ends() = 0;
   /// A lone send is being replicated, so the other replica will soon be heard from.
@@ -25,6 +23,8 @@ public:
 protected:
   /// The next message changes files: it may wait for a disk that is quick otherwise.
   virtual void expect_file_work() = 0;
+  /// The next message comes from the flusher's thread, and its responses go to the sockets.
+  virtual void expect_sync_result() = 0;
 };
 
 } // namespace cafmq

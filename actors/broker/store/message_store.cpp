@@ -58,6 +58,15 @@ std::vector<std::string> correct_small_files(store_directory& directory) {
   return paths;
 }
 
+caf::error check_small_files(const store_directory& directory) {
+  for (const auto* path : {deletions_path, damage_path, repaired_keys_path})
+    if (const auto stored = directory.read_small(path);
+        stored && *stored && check_text(**stored).state == checked_text::result::corrupt)
+      return make_error(errc::store_corrupt,
+                        checksum_failure(directory.description() + "/" + path));
+  return {};
+}
+
 } // namespace
 
 caf::error message_store::unavailable(const std::string& reason) {
@@ -87,6 +96,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   auto abort_file = directory.read_small(abort_path);
   if (!abort_file) return abort_file.error();
   const auto corrected = correct_small_files(directory);
+  if (auto corrupt = check_small_files(directory)) return corrupt;
   if (auto loaded = contents_->log.load(); !loaded) return loaded;
   if (auto loaded = contents_->queues.load(); !loaded) return loaded;
   if (auto loaded = contents_->index.load(); !loaded) return loaded;
@@ -224,11 +234,7 @@ caf::expected<void> message_store::commit() {
 
 caf::expected<void> message_store::sync() {
   for (const auto& file : contents_->log.files_between(synced_, writer_.written()))
-    if (auto synced = file->sync(); !synced) {
-      if (offered_ <= visible_) return fail_writing(synced.error());
-      repair_.fail(synced.error()); // slaves may have the burst, so its positions are taken
-      return unavailable(sentence(synced.error()));
-    }
+    if (auto synced = file->sync(); !synced) return fail_writing(synced.error());
   assert(synced_ <= writer_.written());
   synced_ = writer_.written();
   return caf::unit;
@@ -279,6 +285,19 @@ bool message_store::probe() {
   return !refusal();
 }
 
+flush_job message_store::start_sync() {
+  assert(!repair_.is_broken());
+  // A larger sync spends little of its time on metadata, and zeros would double its bytes.
+  constexpr std::int64_t small_sync_bytes = std::int64_t{256} * 1024;
+  flush_job job;
+  job.is_log_only = true;
+  job.log_end = visible_;
+  job.log_files = contents_->log.flusher_files_between(synced_, visible_);
+  if (!job.log_files.empty() && unsynced_bytes() < small_sync_bytes && !refusal())
+    job.ahead = contents_->log.take_range_ahead(visible_);
+  return job;
+}
+
 flush_job message_store::start_flush(bool thorough) {
   assert(!repair_.is_broken());
   flush_job job;
@@ -316,6 +335,7 @@ void message_store::finish_flush(const flush_job& job, const caf::error& problem
     retention_waits_ = false; // until it finds something to wait for again
   }
   contents_->log.release_flusher_files(synced_);
+  if (job.is_log_only) return;
   if (job.checkpoint_series != checkpoint_series_) return; // its times mean something else now
   checkpoint_.log_time = job.checkpoint.log_time;
   if (is_thorough) {

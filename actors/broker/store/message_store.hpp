@@ -60,9 +60,9 @@ using file_task = std::function<void()>;
 /// `view()`.
 ///
 /// Sends are stored in bursts: any number of `append`, then `commit` writes all of them with one
-/// call, then, if anybody asked for it, `sync`, and `publish` makes them visible. Until `publish`
-/// the whole burst can be undone, and is, when a write or sync fails: then nothing of it is in the
-/// log.
+/// call, and `publish` enters them into queues and index. Until `publish` the whole burst can be
+/// undone, and is, when a write fails. Another thread syncs the log meanwhile (`start_sync`), and a
+/// store that holds back shows consumers only what `confirm` has passed.
 ///
 /// Its parts: `log_writer` brings records into the log, `burst_dispatch` into queues and index,
 /// `log_progress` says how far they are, and `store_repair` leads back after an error.
@@ -140,12 +140,8 @@ public:
   /// Writes the burst. Error: service_not_available with the reason; the burst is undone and the
   /// store refuses sends until `probe`.
   caf::expected<void> commit();
-  /// Makes the committed burst durable. Errors: as `commit`.
+  /// Syncs the log in this thread, where no send waits. Errors: as `commit`.
   caf::expected<void> sync();
-  /// Lets slaves copy the committed burst before it is synced, and returns its end. It cannot be
-  /// taken back any more: a failed `sync` keeps it, and `confirm` hides it until a repair has
-  /// synced it. Pre: the store holds back.
-  log_position offer_burst();
   /// Enters the burst into queues and index, shows it to readers, and says which queues grew. An
   /// I/O error of queues or index makes the store refuse sends; the messages themselves are safe in
   /// the log.
@@ -167,6 +163,8 @@ public:
   /// Describes a flush, and touches no file. `thorough`: of queues and index, too. Pre: the store
   /// is not broken: a sync that succeeds says nothing of pages that an earlier one dropped.
   flush_job start_flush(bool thorough);
+  /// The same for a sync that sends wait for: of the log alone.
+  flush_job start_sync();
   /// Before a thorough one: lists `budget` more queues for the manifest. False: none is left.
   bool continue_listing(std::size_t budget) { return listing_.advance(*contents_, budget); }
   /// `job` was synced, or failed with `problem`. A thorough one moves the checkpoint.
@@ -322,19 +320,19 @@ public:
   log_position messages_end() const { return {contents_->messages_end.load()}; }
   log_position burst_end() const { return writer_.end(); }
   log_position synced_end() const { return synced_; }
-  log_progress progress() const { return {writer_.written(), synced_, visible_}; }
 
 private:
   message_store(store_directory& directory, const store_config& config, store_host host);
 
   caf::expected<void> start(const std::string& abort_text, wall_time_ms now, store_writer writer);
+  log_progress progress() const { return {writer_.written(), synced_, visible_}; }
   caf::expected<void> check(const local_send& batch) const;
   wall_time_ms next_store_time(wall_time_ms now);
   wall_time_ms closed_at(std::size_t segment, wall_time_ms now) const;
   bool forget_checkpoint();
   void doubt_end(const cafmq::begin_copy& how);
   caf::expected<void> prepare_truncation(log_position end);
-  caf::expected<void> cut_back(log_position end, bool is_redundant);
+  caf::expected<void> cut_back(const cafmq::begin_copy& how);
   caf::expected<void> begin_anew(const cafmq::begin_copy& how);
   log_position resumable_until(const cafmq::begin_copy& how) const;
   std::optional<std::string> copy_refusal() const;
@@ -415,7 +413,6 @@ private:
   log_position visible_; ///< where the open burst began; equal to the writer's end between bursts
   bool is_copy_ = false;
   bool holds_back_ = false;
-  log_position offered_; ///< the end of the last burst that was offered
   /// Published, and not shown yet: by the end of their burst.
   std::deque<std::pair<log_position, std::vector<advanced_queue>>> hidden_;
   std::vector<advanced_queue> published_early_; ///< while the open burst was made

@@ -121,7 +121,7 @@ caf::expected<void> message_store::begin_copy(const cafmq::begin_copy& how) {
       && generation_of(how.epochs.back().number) > generation_of(contents_->epochs.newest())
       && has_operator_changes(*contents_, how.keep_until, acknowledged_))
     if (auto kept = set_aside_end(*contents_, how.keep_until, visible_, true); !kept) return kept;
-  auto changed = how.is_anew ? begin_anew(how) : cut_back(how.keep_until, how.is_redundant);
+  auto changed = how.is_anew ? begin_anew(how) : cut_back(how);
   catalog_.cancel_read();
   if (how.is_anew || view_->max(catalog_queue()) < catalog_.read_until())
     catalog_.reload(catalog_end());
@@ -162,11 +162,14 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
 }
 
 /// The log goes last: what a crash leaves is the log as it was, whose end is cut off again later.
-caf::expected<void> message_store::cut_back(log_position end, bool is_redundant) {
+caf::expected<void> message_store::cut_back(const cafmq::begin_copy& how) {
+  const auto end = how.keep_until;
   if (end >= visible_ || planted(bug::keep_diverged_end)) return caf::unit;
   assert(end >= begin());
-  if ((!is_redundant || has_replaced_message(*contents_, end)) && !is_metadata_from(end))
-    if (auto kept = set_aside_end(*contents_, end, visible_, end < acknowledged_); !kept)
+  if ((!how.is_redundant || has_replaced_message(*contents_, end)) && !is_metadata_from(end))
+    if (auto kept =
+          set_aside_end(*contents_, end, visible_, how.may_be_acknowledged || end < acknowledged_);
+        !kept)
       return kept;
   if (auto prepared = prepare_truncation(end); !prepared) return prepared;
   for (const auto& queue : contents_->queues.all()) {
@@ -222,9 +225,11 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
     const auto common = how.keep_until;
     caf::expected<void> kept = caf::unit;
     if (common.value <= 0 || common < begin() || common >= how.begin)
-      kept = set_aside_all(*contents_, visible_, acknowledged_.value > 0);
+      kept =
+        set_aside_all(*contents_, visible_, how.may_be_acknowledged || acknowledged_.value > 0);
     else if (!is_metadata_from(common))
-      kept = set_aside_end(*contents_, common, visible_, common < acknowledged_);
+      kept = set_aside_end(*contents_, common, visible_,
+                           how.may_be_acknowledged || common < acknowledged_);
     if (!kept) return kept;
   }
   manifest_.begin = std::max(begin(), how.begin);
@@ -262,7 +267,6 @@ void message_store::go_on_at(log_position end) {
   visible_ = looked_at_disk_ = end;
   synced_ = std::min(synced_, end);
   checkpoint_end_ = std::min(checkpoint_end_, end);
-  offered_ = {};
   contents_->doubtful_from = INT64_MAX;
   auto& integrity = *contents_->integrity;
   // A log that begins anew has nothing in common with the one that a scan has read.
@@ -295,6 +299,7 @@ log_extent message_store::extent() const {
   auto result = extent_of(*contents_);
   result.acknowledged =
     is_metadata_from(messages_end()) ? std::min(acknowledged_, messages_end()) : acknowledged_;
+  result.synced = synced_;
   return result;
 }
 
@@ -460,15 +465,7 @@ void message_store::show_published(std::vector<advanced_queue>& advanced) {
   acknowledged_ = visible_;
 }
 
-log_position message_store::offer_burst() {
-  assert(holds_back_);
-  offered_ = writer_.written();
-  contents_->copy_end.store(offered_.value, std::memory_order_release);
-  return offered_;
-}
-
 std::vector<advanced_queue> message_store::confirm(log_position end) {
-  if (synced_ < offered_) end = std::min(end, synced_); // L11
   // A replica that starts with a full disk gets no new record whose confirmation would say so.
   catalog_.confirm(end);
   std::vector<advanced_queue> shown;

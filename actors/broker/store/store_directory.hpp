@@ -37,6 +37,9 @@ public:
   virtual void release(std::span<const std::uint8_t> /*part*/) const {}
   /// What was written is on the disk when it returns. After an error nobody knows which of it is.
   virtual caf::expected<void> sync() = 0;
+  /// Writes zeros to what is unwritten of `from`..`to`, so that the file system allocates it now
+  /// and not in later syncs. Any thread may call it. It only saves time, so it ignores errors.
+  virtual void write_ahead(std::int64_t /*from*/, std::int64_t /*to*/) {}
   /// Makes all bytes from `at` on zero.
   virtual caf::expected<void> zero_from(std::int64_t at) = 0;
   /// When it was last written, ms since 1970.

@@ -40,21 +40,18 @@ log_position deletion_end(const message_store& store, const topic_name& topic) {
 
 /// The steps of `message_store::remove_topic`.
 caf::result<queues_removed> topic_deleter::remove(const topic_name& topic) {
-  if (log_.is_copy) return log_.not_master();
+  if (log_.role.is_copy()) return log_.role.not_master();
   auto* self = log_.self;
-  log_.close_burst();
-  log_.watchers.erase(log_.watchers.lower_bound(local_queue{topic, {0}}),
-                      log_.watchers.upper_bound(local_queue{topic, {INT32_MAX}}));
-  if (log_.parts.counters) log_.parts.counters->topics.forget(topic);
-  log_.meter.reset();
+  log_.appender.close_burst();
+  log_.appender.forget_topic(topic);
   const topic_deletion deletion{topic, deletion_end(log_.store(), topic)};
   auto promise = self->make_response_promise<queues_removed>();
   topics_.insert(topic.value);
-  const bool waits_for_slaves = log_.copies.rule() != copy_rule::none;
+  const bool waits_for_slaves = log_.acknowledger.rule() != copy_rule::none;
   auto done = [=, this, began = log_.now()](const caf::error& why) mutable {
     finish(topic);
     if (why) return static_cast<void>(promise.deliver(why));
-    if (log_.source) self->send(log_.source, log_grown{log_.store().end(), {deletion}});
+    log_.role.tell_source({deletion});
     if (!waits_for_slaves) return static_cast<void>(promise.deliver(queues_removed{}));
     // The record that drops the topic comes next, and a slave holds it and all behind it until it
     // has done the same file work.
@@ -74,7 +71,7 @@ caf::result<queues_removed> topic_deleter::remove(const topic_name& topic) {
 
 caf::result<copy_appended> topic_deleter::take_piece(const log_piece& piece) {
   for (const auto& deletion : piece.deletions) {
-    if (!log_.is_copy || log_.store().knows(deletion)) continue;
+    if (!log_.role.is_copy() || log_.store().knows(deletion)) continue;
     topics_.insert(deletion.topic.value);
     run(deletion, [this, topic = deletion.topic](const caf::error& why) {
       if (why) failure_ = why;
@@ -97,7 +94,7 @@ void topic_deleter::run(const topic_deletion& deletion, const continuation& done
   const auto contents = log_.store().contents_to_change();
   const auto remove_queues = [=, this](const caf::error& why) {
     if (why) return done(why);
-    log_.close_burst();
+    log_.appender.close_burst();
     if (auto added = log_.store().add_deletion(deletion); !added) return done(added.error());
     const auto queues = std::make_shared<queue_table::detached>(
       contents->queues.detach_topic(deletion.topic.value, deletion.log_end, contents->log.begin()));
@@ -117,7 +114,7 @@ void topic_deleter::on_worker(std::function<caf::expected<void>()> step, const c
   run_job request{[step = std::move(step), problem] {
     if (const auto done = step(); !done) *problem = done.error();
   }};
-  make_request(log_.self, log_.running_file_worker(), caf::infinite, std::move(request))
+  make_request(log_.self, log_.workers.running_file_worker(), caf::infinite, std::move(request))
     .then([=](const run_job&) { then(*problem); }, continuation{then});
 }
 
@@ -145,7 +142,7 @@ bool topic_deleter::must_wait(const log_piece& piece) const {
 
 caf::expected<copy_appended> topic_deleter::append(const log_piece& piece) {
   if (failure_) return failure_;
-  return log_.append(piece);
+  return log_.role.append(piece);
 }
 
 } // namespace cafmq::writing

@@ -233,8 +233,9 @@ bool send_batcher::can_send(const lane& of) const {
   if (of.is_outdated && of.again.empty()) return false;
   if (of.in_flight == 0) return true;
   // Repetitions leave one by one, so that they keep their order whatever the answers are.
-  return of.again.empty() && !of.keeps_order && of.in_flight < batches_in_flight_max
-         && of.sends.has_full_batch();
+  if (!of.again.empty() || of.keeps_order) return false;
+  return of.in_flight
+         < of.broker->depth + (of.sends.has_full_batch() ? batches_in_flight_max - 1 : 0);
 }
 
 /// Whether so few sends should go while others are under way to their broker. Only where more will
@@ -247,7 +248,8 @@ bool send_batcher::is_worth_a_request(const lane& of) const {
   for (const auto& [number, request] : flights_) // a few a broker
     if (number <= of.behind && request.to->topic == of.topic && request.to->broker == of.broker)
       under_way += request.content.open;
-  return of.sends.newest_count() * under_way_for_one >= under_way;
+  return of.sends.newest_count() * under_way_for_one * static_cast<std::size_t>(of.broker->depth)
+         >= under_way;
 }
 
 std::vector<send_batcher::batch> send_batcher::take_batches() {
@@ -256,7 +258,7 @@ std::vector<send_batcher::batch> send_batcher::take_batches() {
   std::vector<batch> batches;
   for (auto& [name, window] : windows_) {
     std::vector<lane*> too_few; // to be looked at again in the next round
-    while (window.in_flight < requests_in_flight_max && !window.ready.empty()) {
+    while (window.in_flight < requests_in_flight_max * window.depth && !window.ready.empty()) {
       auto* next = window.ready.front();
       window.ready.pop_front();
       next->listed = false;

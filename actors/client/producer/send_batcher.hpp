@@ -25,6 +25,11 @@ namespace cafmq {
 inline constexpr std::int32_t requests_in_flight_max = 6;
 /// Batches of one queue among them: a second one only when it is full.
 inline constexpr std::int32_t batches_in_flight_max = 2;
+/// A broker that waits for syncs is idle meanwhile, and a send that waited for the response to an
+/// earlier one would wait for one more sync. So each such time in its last receipt allows one more
+/// round of requests, up to a limit.
+inline constexpr std::chrono::microseconds commit_time_per_request{2'000};
+inline constexpr std::int32_t request_depth_max = 32;
 /// Sends that may take any queue go to one after the other, so many a turn: as few as give batches
 /// that are worth a request.
 inline constexpr std::size_t sends_per_turn_max = 16;
@@ -153,6 +158,7 @@ private:
   };
   struct broker_window {
     std::int32_t in_flight = 0;
+    std::int32_t depth = 1; // multiplies the limits; see `commit_time_per_request`
     std::optional<time_point> unanswered_since{}; // as `expire` has seen it
     bool silent = false;                          // others are preferred until it answers
     bool is_slave = false;                        // by its last answer

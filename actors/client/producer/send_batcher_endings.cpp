@@ -22,6 +22,10 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
   if (!landed) return;
   heard_from(*landed->to->broker);
   found_master(*landed->to->broker);
+  landed->to->broker->depth =
+    1
+    + static_cast<std::int32_t>(std::clamp<std::int64_t>(
+      receipt.commit_micros / commit_time_per_request.count(), 0, request_depth_max - 1));
   note_progress(*landed->to, number);
   landed->to->busy = caf::error{};
   auto first = receipt;

@@ -71,11 +71,21 @@ caf::result<Reply> ask_all(remote_pointer self, std::vector<call> calls, Reply r
   return promise;
 }
 
+/// A minimum that rises slowly.
+std::int64_t lower_minimum(std::optional<caf::timespan>& fastest, caf::timespan took) {
+  fastest = fastest ? std::min(took, *fastest + (took - *fastest) / 32) : took;
+  return std::chrono::duration_cast<std::chrono::microseconds>(*fastest).count();
+}
+
 caf::result<send_receipt> store(remote_pointer self, const send_batch& batch) {
   const bool is_half = batch.half;
   auto request = call_of(batch, self->state.calls->is_logged_in());
+  const auto sent_at = self->clock().now();
   return ask_for<send_receipt>(self, std::move(request), [=](const command& answer) {
     auto receipt = receipt_in(answer);
+    if (receipt)
+      receipt->commit_micros =
+        lower_minimum(self->state.fastest_send, self->clock().now() - sent_at);
     if (receipt && is_half) self->state.halves[receipt->first_offset] = receipt->first_position;
     return receipt;
   });

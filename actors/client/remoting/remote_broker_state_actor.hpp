@@ -68,6 +68,9 @@ struct remote_broker_state {
   std::set<group_name> popping; ///< these have joined with a native request
   /// Half messages by their offsets: where they lie in the log.
   std::map<queue_offset, log_position> halves;
+  /// Of recent sends. It stands for `send_receipt::commit_micros`, which the protocol lacks; the
+  /// slower ones have also waited for the CPU.
+  std::optional<caf::timespan> fastest_send;
 };
 
 using remote_pointer = broker_inbox::stateful_pointer<remote_broker_state>;

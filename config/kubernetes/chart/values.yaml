@@ -1,4 +1,4 @@
-# The defaults give config/kubernetes/cafmq.yaml, and can acknowledge a single copy: add values-production.yaml.
+# The defaults give config/kubernetes/cafmq.yaml. They let replicas share a machine: add values-production.yaml.
 # docs/installing.md says how to create the Secrets.
 image:
   name: cafmq # with registry and tag, for example registry.example.org/cafmq:2.0.0
@@ -24,7 +24,9 @@ nameServers:
 
 brokers:
   names: [broker-a] # one StatefulSet each. Drain a broker before you remove its name.
-  replicas: 2 # per name; each has every message
+  # Per name; each has every message. A send needs a majority of them, and at least two. So with 2, sends are refused while
+  # one is down, and 1 needs settings: {broker: {minInSyncReplicas: 1}}.
+  replicas: 3
   storage: {size: 50Gi, className: ""}
   resources:
     requests: {cpu: 100m, memory: 1Gi}
@@ -37,7 +39,7 @@ brokers:
   envFrom: []
   volumes: []
   volumeMounts: []
-  settings: {} # for example {store: {flushDiskType: SYNC_FLUSH}}
+  settings: {} # for example {store: {fileReservedTime: 168}}
 
 # Replicas of one broker name, and name servers, prefer different machines and zones. With true, they never share a machine.
 requireSeparateMachines: false

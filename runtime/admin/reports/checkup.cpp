@@ -302,8 +302,8 @@ private:
     else if (how.copies.empty())
       add(state::other, weight::note, who + " has no slave, so its messages are on one disk only",
           "A slave keeps a second replica: docs/replication.md");
-    else if (setting_in(settings, "broker.minInSyncReplicas")
-             == std::to_string(how.copies.size() + 1))
+    else if (replication_in(settings).replicas_min(how.copies.size() + 1)
+             == std::ssize(how.copies) + 1)
       add(state::other, weight::note, who + " needs all its replicas for each send",
           "Add a replica, so that one can fail: docs/operating.md");
     for (const auto& copy : how.copies)

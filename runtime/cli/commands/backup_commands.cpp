@@ -12,6 +12,7 @@
 
 #include "actors/broker/store/recovery/store_manifest.hpp"
 #include "config/config_reader.hpp"
+#include "config/default_paths.hpp"
 #include "messages/errors.hpp"
 #include "runtime/backup/backup_creation.hpp"
 #include "runtime/backup/backup_restoring.hpp"
@@ -70,7 +71,7 @@ std::shared_ptr<backup::object_location> open_location(const backup_options& opt
 broker_config broker_of(const backup_options& options) {
   broker_config broker;
   if (const auto& file = options.config_file; !file.empty())
-    broker = usable(read_settings(read_file(file), file)).broker;
+    broker = with_default_paths(usable(read_settings(read_file(file), file))).broker;
   auto& root = broker.store.store_path_root_dir;
   if (!options.store.empty()) root = options.store;
   if (root.empty())

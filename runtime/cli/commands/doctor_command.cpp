@@ -11,6 +11,7 @@
 
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
+#include "config/default_paths.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/checkup.hpp"
 #include "runtime/admin/reports/client_address_check.hpp"
@@ -67,7 +68,7 @@ void look_at_disk(const broker_config& broker, std::vector<symptom>& found) {
   const std::filesystem::path root = store.store_path_root_dir;
   if (root.empty()) {
     found.push_back({weight::risk, "the store is in memory, so a restart loses all messages",
-                     "Set store.storePathRootDir."});
+                     "Turn node.inMemory off, or set store.storePathRootDir."});
     return;
   }
   auto existing = std::filesystem::absolute(root);
@@ -161,7 +162,7 @@ std::vector<symptom> look_at_node(const std::string& file, wall_time_ms now) {
   for (const auto& fault : read.faults)
     found.push_back({weight::trouble, to_lines({fault})});
   if (!found.empty()) return found;
-  const auto& values = read.values;
+  const auto values = with_default_paths(read.values);
   look_at_limits(found);
   look_at_certificate(values.node, now, found);
   std::ranges::copy(review_stores(values, now), std::back_inserter(found));

@@ -11,6 +11,7 @@
 #include "actors/support/log.hpp"
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
+#include "config/default_paths.hpp"
 #include "config/settings_overlay.hpp"
 #include "config/version.hpp"
 #include "runtime/cli/command.hpp"
@@ -40,6 +41,7 @@ struct node_options {
   std::string directory;
   std::vector<std::string> overrides;
   bool json = false;
+  bool in_memory = false;
 };
 
 void warn(const std::string& sentence) {
@@ -151,7 +153,7 @@ using settings_source = std::function<settings()>;
 void reconfigure(node& running, const settings& at_start, const settings_source& read_again) {
   std::string problem;
   try {
-    auto wanted = read_again();
+    auto wanted = with_default_paths(read_again());
     fit_to_memory(wanted.broker.store);
     problem = to_lines(restart_faults(at_start, wanted));
     if (problem.empty()) problem = running.reconfigure(wanted.as_node());
@@ -184,6 +186,7 @@ exit_code serve(settings values, bool as_json, const settings_source& read_again
   sigset_t awaited = signals;
   sigaddset(&awaited, SIGHUP); // stays blocked while the node stops
   pthread_sigmask(SIG_BLOCK, &awaited, nullptr);
+  values = with_default_paths(std::move(values));
   fit_to_memory(values.broker.store);
   const auto config = values.as_node();
   start_logging(config);
@@ -242,7 +245,7 @@ exit_code serve_rocketmq_file(const node_options& options) {
 void add_shared_options(CLI::App& command, node_options& options) {
   command
     .add_option("--set", options.overrides,
-                "Override a key, such as broker.listenPort=0 or flushDiskType=SYNC_FLUSH; see "
+                "Override a key, such as broker.listenPort=0 or logLevel=debug; see "
                 "cafmq config show")
     ->type_name("KEY=VALUE")
     ->take_all()
@@ -258,9 +261,13 @@ void add_standalone_command(CLI::App& app, action& chosen) {
     "standalone", "Run a name server and a broker in this process, until SIGTERM or SIGINT");
   standalone
     ->add_option("--data", options->directory,
-                 "The store's directory; without it messages are kept in memory only, and the "
-                 "oldest are deleted above half of the RAM")
+                 "The store's directory; default: cafmq-data/broker-PORT")
     ->type_name("DIR");
+  standalone
+    ->add_flag("--memory", options->in_memory,
+               "Keep messages in memory only: a restart loses them, and the oldest are deleted "
+               "above half of the RAM")
+    ->excludes("--data");
   add_shared_options(*standalone, *options);
   standalone->footer("Prints a line when it is ready. --set namesrv.listenPort=0 and --set "
                      "broker.listenPort=0 pick free ports.");
@@ -269,7 +276,8 @@ void add_standalone_command(CLI::App& app, action& chosen) {
       auto defaults = standalone_settings();
       auto& store = defaults.broker.store;
       store.store_path_root_dir = options->directory;
-      if (options->directory.empty()) { // memory fills fast, and is given back in segments
+      defaults.node.in_memory = options->in_memory;
+      if (options->in_memory) { // memory fills fast, and is given back in segments
         store.mapped_file_size_commit_log = 64 * 1024 * 1024;
         store.clean_resource_interval = std::chrono::seconds{1};
       }

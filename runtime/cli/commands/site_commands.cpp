@@ -19,6 +19,7 @@ namespace {
 struct site_options : client_options {
   std::string site;
   bool force = false;
+  bool lowers_quorum = false;
   bool dry_run = false;
   bool yes = false;
 };
@@ -70,9 +71,7 @@ std::string text_of(const site_move_report& report, const std::string& site) {
   if (done.replicas_min != done.replicas_min_before)
     text += "  minInSyncReplicas is " + std::to_string(done.replicas_min) + " now, and was "
             + std::to_string(done.replicas_min_before)
-            + (done.replicas_min < done.replicas_min_before
-                 ? ": no more replicas run. When they do, raise it with cafmq config set\n"
-                 : "\n");
+            + ": no more replicas run. When they do, restore it with cafmq config reset\n";
   return done.problem.empty() ? text : text + "  " + printable_line(done.problem) + "\n";
 }
 
@@ -101,7 +100,7 @@ exit_code promote_site(const site_options& options) {
   };
   const auto all = value_or_fail(result_of([&] {
     return administration::move_to_site(cluster_questions{through.core()}, options.site,
-                                        options.force, may_begin);
+                                        options.force, may_begin, options.lowers_quorum);
   }));
   for (const auto& one : all)
     print(options.json      ? json_of(one) + "\n"
@@ -115,10 +114,12 @@ exit_code promote_site(const site_options& options) {
   if (std::ranges::all_of(all, [](const auto& one) { return one.outcome.problem.empty(); }))
     return exit_code::ok;
   if (options.dry_run) return exit_code::failed;
+  const bool has_moved =
+    std::ranges::none_of(all, [](const auto& one) { return one.outcome.address.empty(); });
   throw command_failed(
     exit_code::failed,
     std::string{"the move is not finished; remove the cause and repeat the command"}
-      + (options.force ? "" : ", or add --force"));
+      + (options.force || has_moved ? "" : ", or add --force"));
 }
 
 } // namespace
@@ -133,6 +134,9 @@ void add_site_commands(CLI::App& app, action& chosen) {
     ->required();
   promote->add_flag("--force", options->force,
                     "The other site is lost: go on with what the learners have copied");
+  promote->add_flag("--lower-quorum", options->lowers_quorum,
+                    "If too few replicas run in that site, lower minInSyncReplicas to their "
+                    "number, so that it accepts sends");
   promote->add_flag("--dry-run", options->dry_run,
                     "Check both sites and show what would be lost, but change nothing");
   add_yes_flag(*promote, options->yes);

@@ -13,15 +13,31 @@ namespace {
 
 constexpr auto note = symptom::weight::note;
 
+/// The settings that weaken SEND_OK.
+void review_durability(const broker_config& broker, std::vector<symptom>& found) {
+  const auto who = "broker " + broker.broker_name;
+  const auto add = [&](const std::string& what, const char* remedy) {
+    if (std::ranges::count(found, who + what, &symptom::what) == 0)
+      found.push_back({note, who + what, remedy});
+  };
+  if (broker.store.flush_disk == flush_disk_type::async_flush)
+    add(" has flushDiskType=ASYNC_FLUSH, so a power failure can lose acknowledged messages",
+        "Remove the setting, or write SYNC_FLUSH.");
+  if (broker.controller_addr.empty()) return;
+  if (!broker.is_synchronous())
+    add(" has brokerRole=ASYNC_MASTER, so a failover can lose acknowledged messages",
+        "Remove the setting, or write SYNC_MASTER.");
+  else if (broker.replicas_min() < 2)
+    add(" has minInSyncReplicas=1, so it can acknowledge a message that only one machine has",
+        "Run three replicas, and remove the setting.");
+}
+
 void review_broker(const broker_config& broker, std::vector<symptom>& found) {
   if (is_loopback(broker.bind_address)) return;
   const auto who = "broker " + broker.broker_name;
   if (broker.controller_addr.empty())
     found.push_back({note, who + " has no controllers, so a failed master is not replaced",
                      "cafmq cluster init writes the recommended cluster: docs/installing.md"});
-  else if (broker.broker_role != broker_role_type::sync_master || broker.min_in_sync_replicas < 2)
-    found.push_back({note, who + " can acknowledge a message that only one machine has",
-                     "Run three replicas with brokerRole=SYNC_MASTER and minInSyncReplicas=2."});
   if (broker.auto_create_topic_enable)
     found.push_back({note, who + " creates the topic of each send, also a misspelt one",
                      "cafmq config set autoCreateTopicEnable=false"});
@@ -34,14 +50,10 @@ void review_broker(const broker_config& broker, std::vector<symptom>& found) {
 broker_config reviewed_part_of(const broker_settings& running) {
   const auto value = [&](const char* key) { return setting_in(running, key).value_or(""); };
   broker_config broker;
-  broker.broker_name = value("broker.brokerName");
   broker.bind_address = value("broker.bindAddress");
-  if (const auto controllers = value("broker.controllerAddr"); !controllers.empty())
-    broker.controller_addr = {controllers};
-  if (value("broker.brokerRole") == "SYNC_MASTER")
-    broker.broker_role = broker_role_type::sync_master;
-  broker.min_in_sync_replicas =
-    static_cast<std::int32_t>(positive_number(value("broker.minInSyncReplicas")));
+  static_cast<replication_config&>(broker) = replication_in(running);
+  if (value("store.flushDiskType") == "ASYNC_FLUSH")
+    broker.store.flush_disk = flush_disk_type::async_flush;
   broker.auto_create_topic_enable = value("broker.autoCreateTopicEnable") == "true";
   broker.store.clean_file_forcibly_enable = value("store.cleanFileForciblyEnable") == "true";
   return broker;
@@ -105,17 +117,26 @@ std::vector<symptom> review_for_production(const settings& node, bool is_clock_s
                      "node.sendTimeoutMs is only " + std::to_string(timeout)
                        + " ms, so even short bursts of sends are refused",
                      "Set it to the timeout of your producers in milliseconds, usually 3000."});
+  if (node.has("broker")) review_durability(node.broker, found);
+  if (node.has("controller") && node.controller.enable_elect_unclean_master)
+    found.push_back({note, "the controller can elect a replica that lacks acknowledged messages",
+                     "Set controller.enableElectUncleanMaster to false."});
+  if (node.has("controller") && node.controller.initial_replicas == 1)
+    found.push_back(
+      {note, "controllers that have lost their disks can elect an empty replica",
+       "Remove controller.initialReplicas, or set it to the number of replicas of a broker name."});
+  if (node.has("controller") && node.controller.controller_store_path.empty()
+      && node.node.in_memory)
+    found.push_back({note, "the controller forgets at a restart which replicas have all messages",
+                     "Turn node.inMemory off, or set controller.controllerStorePath."});
+  if (node.has("broker") && node.broker.has_other_site() && !node.broker.awaits_other_site)
+    found.push_back({note, "a site that has lost its disks can start as a new cluster",
+                     "Remove broker.awaitOtherSite."});
   if (!is_exposed("broker", node.broker.bind_address)
       && !is_exposed("namesrv", node.name_server.bind_address)
       && !is_exposed("controller", node.controller.bind_address))
     return found;
   if (node.has("broker")) review_broker(node.broker, found);
-  if (node.has("controller") && node.controller.enable_elect_unclean_master)
-    found.push_back({note, "the controller can elect a replica that lacks acknowledged messages",
-                     "Set controller.enableElectUncleanMaster to false."});
-  if (node.has("controller") && node.controller.initial_replicas < 2)
-    found.push_back({note, "controllers that have lost their disks can elect an empty replica",
-                     "Set controller.initialReplicas to the number of replicas of a broker name."});
   if (!is_exposed("console", node.console.bind_address))
     found.push_back({note, "no other machine can read the metrics of this node",
                      "Set console.bindAddress: docs/monitoring.md"});
@@ -127,8 +148,16 @@ std::vector<symptom> review_for_production(const settings& node, bool is_clock_s
 
 std::vector<symptom> review_for_production(const cluster_report& cluster) {
   std::vector<symptom> found;
-  for (const auto& [address, known] : cluster.settings)
-    review_broker(reviewed_part_of(known), found);
+  for (const auto& [address, known] : cluster.settings) {
+    const auto broker = reviewed_part_of(known);
+    review_durability(broker, found);
+    if (setting_in(known, "store.storePathRootDir") == "")
+      found.push_back({note,
+                       "broker " + broker.broker_name
+                         + " has its store in memory, so a restart loses all messages",
+                       "Start it without node.inMemory or --memory."});
+    review_broker(broker, found);
+  }
   for (const char* key :
        {"store.fileReservedTime", "store.deadLetterReservedTime",
         "store.tieredStoreFileReservedTime", "store.cleanFileForciblyEnable", "store.flushDiskType",

@@ -83,11 +83,16 @@ std::string obstacle_to_stop(const cluster_report& site, const std::string& host
     return "the controllers have no majority without it";
   if (!has_quorum_role(node)) return {};
   const auto& own = node.broker;
-  std::int64_t needed = own.min_in_sync_replicas;
-  for (const auto* one : replicas_in_sync(site, own.broker_name))
-    if (const auto live = setting_in(site.settings_of(one->broker), "broker.minInSyncReplicas");
-        live && is_master(*one))
-      needed = positive_number(*live);
+  replication_config in_force = own;
+  std::size_t replicas = 0;
+  for (const auto* one : replicas_in_sync(site, own.broker_name)) {
+    if (!is_master(*one)) continue;
+    if (one->status) replicas = one->status->replication.copies.size() + 1;
+    if (const auto& live = site.settings_of(one->broker);
+        setting_in(live, "broker.minInSyncReplicas"))
+      in_force = replication_in(live);
+  }
+  const std::int64_t needed = in_force.replicas_min(replicas);
   auto others = current_replicas(site, own);
   std::erase(others, own.broker_id);
   if (std::ssize(others) >= needed) return {};

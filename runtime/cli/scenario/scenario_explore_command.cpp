@@ -379,24 +379,19 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
     ->excludes(seeds);
   command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
   const std::map<std::string, scenario::family> families{
-    {"short", scenario::family::short_running},
-    {"long", scenario::family::long_running},
-    {"strict", scenario::family::strict},
-    {"grpc", scenario::family::grpc},
-    {"lanes", scenario::family::lanes},
-    {"liveness", scenario::family::liveness},
-    {"crossings", scenario::family::crossings},
-    {"sites", scenario::family::sites},
-    {"truncations", scenario::family::truncations}};
+    {"short", scenario::family::short_running},   {"long", scenario::family::long_running},
+    {"strict", scenario::family::strict},         {"grpc", scenario::family::grpc},
+    {"lanes", scenario::family::lanes},           {"liveness", scenario::family::liveness},
+    {"crossings", scenario::family::crossings},   {"sites", scenario::family::sites},
+    {"durability", scenario::family::durability}, {"truncations", scenario::family::truncations}};
   command
     ->add_option_function<std::string>(
       "--family",
       [options, families](const std::string& name) { options->family = families.at(name); },
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
       "that accept no loss, those strict ones that check liveness or that cross the features of "
-      "the read path, or ones with gRPC clients, lanes, two sites or undone changes; default: the "
-      "seed chooses "
-      "short or long-running")
+      "the read path, or ones with gRPC clients, lanes, two sites, undone changes, or power "
+      "failures and damaged machines; default: the seed chooses short or long-running")
     ->check(CLI::IsMember(families));
   command->add_flag(
     "--coverage", options->lists_coverage,

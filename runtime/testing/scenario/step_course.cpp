@@ -75,7 +75,8 @@ std::string step_course::objection(const step& what, const std::string& name, co
   }
   if (has_trait(what.what, step_trait::needs_stopped_node) && !is_dead)
     return is("is still running", "kill it first, because a running process holds its files");
-  if ((what.what == deed::restore || what.what == deed::revert_file) && !now.has_backup)
+  if ((what.what == deed::restore || what.what == deed::revert_file || what.what == deed::roll_back)
+      && !now.has_backup)
     return name + " has no backup at " + to_text(what.at) + "; add a backUp step first";
   return {};
 }

@@ -131,6 +131,10 @@ constexpr step_form all_step_forms[] = {
    hits::store, takes::file, trait::long_running | trait::needs_stopped_node},
   {deed::revert_file, "revertFile", about::brokers, "file", "{amount} of {who} is reverted",
    hits::store, takes::file, trait::long_running | trait::needs_stopped_node},
+  {deed::corrupt_file, "corruptFile", about::brokers, "file", "two bits flip in {amount} of {who}",
+   hits::store, takes::file, trait::long_running | trait::needs_stopped_node},
+  {deed::roll_back, "rollBack", about::brokers, "", "the disk of {who} is rolled back", hits::store,
+   takes::store, trait::long_running | trait::needs_stopped_node},
 };
 
 } // namespace

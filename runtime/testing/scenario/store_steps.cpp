@@ -24,6 +24,16 @@ bool names_file(const std::string& error, const std::string& path) {
          || (is_segment && error.find(path.substr(0, path.find('/'))) != std::string::npos);
 }
 
+/// In the first digit of a JSON number if there is one, because the file then stays readable.
+void flip_two_bits(std::vector<std::uint8_t>& content, const random_source& random) {
+  std::vector<std::size_t> digits;
+  for (std::size_t at = 1; at < content.size(); ++at)
+    if (content[at - 1] == ':' && content[at] >= '1' && content[at] <= '3') digits.push_back(at);
+  auto& byte =
+    content[digits.empty() ? random() % content.size() : digits[random() % digits.size()]];
+  byte = static_cast<std::uint8_t>(byte ^ 6);
+}
+
 } // namespace
 
 void store_steps::back_up(const std::string& node) { backups_[node] = files_.copy_of(node); }
@@ -33,6 +43,15 @@ void store_steps::restore(const std::string& node) {
   for (const auto& [path, content] : backups_[node])
     files_.put(node, path, content);
   forget_damage(node);
+}
+
+void store_steps::roll_back(const std::string& broker) {
+  const auto& backup = backups_[broker];
+  for (const auto& [path, content] : files_.copy_of(broker))
+    if (!backup.contains(path)) files_.erase(broker, path);
+  for (const auto& [path, content] : backup)
+    files_.put(broker, path, content);
+  forget_damage(broker);
 }
 
 std::vector<std::string> store_steps::damage(const step& what, const std::string& broker,
@@ -58,6 +77,8 @@ std::vector<std::string> store_steps::damage(const step& what, const std::string
     }
     if (what.what == deed::revert_file)
       content = backup.at(path);
+    else if (what.what == deed::corrupt_file)
+      flip_two_bits(content.bytes, random);
     else
       content.bytes.resize(what.what == deed::empty_file ? 0 : random() % content.bytes.size());
     files_.put(broker, path, content);

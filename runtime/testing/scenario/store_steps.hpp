@@ -35,6 +35,8 @@ public:
 
   void back_up(const std::string& node);
   void restore(const std::string& node);
+  /// The same on the same disk, so that the store does not notice it.
+  void roll_back(const std::string& broker);
   /// Deletes, empties, truncates or reverts files. Returns their paths; none if nothing changed.
   std::vector<std::string> damage(const step& what, const std::string& broker,
                                   const random_source& random);

@@ -107,7 +107,7 @@ std::vector<std::string> values_of(const story& of, std::string_view key) {
   std::vector<std::string> values;
   values.reserve(of.brokers.size());
   for (const auto& broker : of.brokers)
-    values.emplace_back(setting(settings_of(of, broker), key));
+    values.emplace_back(setting(settings_in_force(of, broker), key));
   for (const auto& one : of.steps)
     if (const auto value = setting(one.settings, key); !value.empty()) values.emplace_back(value);
   return values;
@@ -232,6 +232,28 @@ std::vector<std::string> settings_of(const story& of, const broker_role& broker)
   for (const auto& one : master->settings)
     if (setting(broker.settings, one.substr(0, one.find('='))).empty()) all.push_back(one);
   return all;
+}
+
+std::vector<std::string> settings_in_force(const story& of, const broker_role& broker) {
+  auto all = settings_of(of, broker);
+  const auto add = [&](const std::string& key, const std::string& value) {
+    if (setting(all, key).empty()) all.push_back(key + "=" + value);
+  };
+  add("flushDiskType", "SYNC_FLUSH");
+  add("brokerRole", of.controllers > 0 && !has_step(of, {deed::join_controllers}) ? "SYNC_MASTER"
+                                                                                  : "ASYNC_MASTER");
+  const auto replicas = members_of(of, broker_name_of(broker));
+  const auto count = std::ranges::count_if(replicas, [&](const broker_role* one) {
+    return is_in_standby_site(of, one->name) == is_in_standby_site(of, broker.name);
+  });
+  if (setting(all, "brokerRole") == "SYNC_MASTER")
+    add("minInSyncReplicas", std::to_string(std::max<std::ptrdiff_t>(2, count / 2 + 1)));
+  return all;
+}
+
+bool syncs_each_send(const story& of) {
+  const auto values = values_of(of, "flushDiskType");
+  return std::ranges::count(values, "SYNC_FLUSH") == std::ssize(values);
 }
 
 std::string_view setting(const std::vector<std::string>& settings, std::string_view key) {

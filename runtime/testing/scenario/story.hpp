@@ -177,6 +177,8 @@ enum class deed : std::uint8_t {
   empty_file,
   truncate_file, ///< to a length that the seed chooses
   revert_file,   ///< to its version in the last backup
+  corrupt_file,  ///< two bits flip in one of its digits
+  roll_back, ///< the disk of a stopped broker, to its last backup: as a snapshot does, unnoticed
 };
 
 /// A moment in a broker's work on its log. Only virtual time can stop there.
@@ -374,6 +376,11 @@ std::vector<const broker_role*> members_of(const story& of, std::string_view bro
 
 /// What is set for a broker, with what it has from its master.
 std::vector<std::string> settings_of(const story& of, const broker_role& broker);
+/// The same with the defaults of flushDiskType, brokerRole and minInSyncReplicas, for checks. A
+/// broker that joins the controllers later counts with the weaker role.
+std::vector<std::string> settings_in_force(const story& of, const broker_role& broker);
+/// Whether all brokers have SYNC_FLUSH, all the time.
+bool syncs_each_send(const story& of);
 /// The value of a setting such as `flushDiskType=SYNC_FLUSH`; empty: it is not set.
 std::string_view setting(const std::vector<std::string>& settings, std::string_view key);
 

@@ -35,7 +35,7 @@ bool is_setting(std::string_view key) {
     "listenPort", "advertisedHost", "namesrvAddr", "controllerAddr", "storePathRootDir", "drainTo",
     "clusterSettings", "clusterSyncInterval", "backupAgeMax", "restoredAt", "restoredFrom",
     "machineName", "siteName", "otherSiteNamesrvAddr",
-    // The first replica of each broker name starts alone, so that it becomes the master.
+    // The scenario decides in which order the nodes start.
     "initialReplicas", "awaitOtherSite",
     // Scenarios have no second port, and the keys `users` and `tls` set the others.
     "vipListenPort", "aclEnable", "plainAclFile", "initAuthenticationUser", "accessKey",

@@ -50,13 +50,7 @@ scenario::story scenario_of(const test_cluster_config& config) {
   scenario::story nodes;
   nodes.name_servers = lettered("name-server", config.name_servers);
   nodes.controllers = config.replicas > 1 ? 3 : 0;
-  auto given = config.broker_settings;
-  const auto is_set = [&](std::string_view key) {
-    return std::ranges::any_of(given, [&](const auto& one) { return one.find(key) != one.npos; });
-  };
-  if (config.replicas > 1 && !is_set("brokerRole=")) given.emplace_back("brokerRole=SYNC_MASTER");
-  if (config.replicas > 2 && is_set("brokerRole=SYNC_MASTER") && !is_set("minInSyncReplicas="))
-    given.emplace_back("minInSyncReplicas=2");
+  const auto& given = config.broker_settings;
   for (const auto& name : lettered("broker", config.brokers)) {
     nodes.brokers.push_back({name, given});
     for (std::int32_t id = 2; id <= config.replicas; ++id)

@@ -21,7 +21,7 @@ namespace cafmq {
 struct test_cluster_config {
   std::int32_t brokers = 1;      ///< broker-a, broker-b, ...
   std::int32_t name_servers = 1; ///< name-server-a, name-server-b, ...
-  /// For all brokers, as `cafmq node --set` takes them: {"flushDiskType=SYNC_FLUSH"}.
+  /// For all brokers, as `cafmq node --set` takes them: {"flushDiskType=ASYNC_FLUSH"}.
   std::vector<std::string> broker_settings{};
   /// On virtual time another seed is another order of what happens at the same moment.
   std::uint64_t seed = 1;
@@ -30,7 +30,7 @@ struct test_cluster_config {
   bool real_time = false;
   std::string program{}; ///< for real time: the program cafmq; empty: the one in PATH
   /// Of each broker: broker-a, broker-a-2, ... With several, controller-1 to controller-3 elect the
-  /// master, and brokers default to SYNC_MASTER; from three on also to minInSyncReplicas=2.
+  /// master, and a send needs a majority of the replicas.
   std::int32_t replicas = 1;
 };
 

@@ -270,7 +270,10 @@ bool deterministic_system::advance_until(const std::function<bool()>& condition,
   auto& clock = scheduler_.clock();
   const auto end = clock.current_time + limit;
   while (true) {
-    settle();
+    // Slow syncs let time pass, and under load one follows the other without a pause.
+    while (clock.current_time <= end && scheduler_.step()) {
+    }
+    if (clock.current_time > end) return condition();
     while (idle && idle())
       settle();
     if (condition()) return true;

@@ -31,6 +31,7 @@ struct set_stage : simulation::simulated_cluster {
     config.store = simulation::small_store();
     config.broker_name = "shop";
     config.broker_role = broker_role_type::sync_master;
+    config.min_in_sync_replicas = 1; // a lone replica goes on
     config.controller_addr = addresses(known);
     for (const auto* name : {"a", "b"}) {
       ++config.broker_id;

@@ -33,11 +33,14 @@ TEST_CASE_FIXTURE(recorded_stage, "directives: a new leader knows the replicas a
   CHECK(directive.replicas == std::vector<known_replica>{{1, "1:1", true}, {2, "2:1"}, {3, "3:1"}});
 }
 
-TEST_CASE_FIXTURE(recorded_stage, "directives: only a stopped replica out of sync is forgotten") {
+TEST_CASE_FIXTURE(recorded_stage,
+                  "directives: stopped replicas are forgotten once none is in sync") {
   now += 10s;
   course.hear(replica(1, 100), now);
   CHECK_FALSE(course.without_stopped(name, now));
   set_in_sync({1, 2});
+  CHECK_FALSE(course.without_stopped(name, now));
+  course.hear(replica(2, 100), now);
   record(course.without_stopped(name, now));
   CHECK(course.replicas(name, now).size() == 2);
   CHECK_FALSE(course.due_record(name, now));

@@ -20,6 +20,7 @@ constexpr int sends = 10;
 /// Send number n goes to queue n.
 struct broker_log {
   std::vector<int> queues;
+  send_receipt receipt;
   std::vector<caf::response_promise> promises;
 };
 
@@ -32,7 +33,7 @@ caf::behavior slow_broker(caf::event_based_actor* self, const std::shared_ptr<br
     [=](std::int32_t number) {
       auto& promise = seen->promises.at(static_cast<std::size_t>(number));
       if (number % 2 == 0)
-        promise.deliver(send_receipt{});
+        promise.deliver(seen->receipt);
       else
         promise.deliver(make_error(errc::system_busy));
     },
@@ -101,6 +102,12 @@ TEST_CASE("send_pipeline: with a timeout, waiting sends expire unless they are o
   CHECK(passed_after(4s, window_stage{3s, 0}) == 0);
   CHECK(passed_after(4s, window_stage{0s, 0}) == 1);
   CHECK(passed_after(4s, window_stage{3s, remoting::oneway_flag}) == 1);
+}
+
+TEST_CASE_FIXTURE(window_stage, "send_pipeline: the window grows with the time of a sync") {
+  seen->receipt.commit_micros = 20'000;
+  system.send(broker, std::int32_t{0});
+  CHECK(seen->queues == std::vector{0, 1, 2, 3, 4, 5, 6, 7, 8, 9});
 }
 
 } // namespace cafmq::send_pipeline_actor_test

@@ -98,10 +98,8 @@ TEST_CASE("site_move: a name that has moved returns to one that the old site sti
 
 TEST_CASE("site_move: minInSyncReplicas fits the running replicas, and returns to the files'") {
   auto leader = master("west", 1, 1);
-  leader.replicas_min = leader.configured_replicas_min = 2;
-  CHECK(fitting_replicas_min(leader, {leader}) == 1);
-  leader.replicas_min = 1;
-  CHECK(fitting_replicas_min(leader, {leader, learner("west", 2), learner("west", 3)}) == 2);
+  CHECK(running_replicas(leader, {leader}) == 1);
+  CHECK(running_replicas(leader, {leader, learner("west", 2), learner("west", 3)}) == 3);
 }
 
 } // namespace site_move_test

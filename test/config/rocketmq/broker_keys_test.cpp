@@ -71,7 +71,16 @@ TEST_CASE("broker_keys: controllerAddr alone does not turn an Apache master into
 TEST_CASE("broker_keys: a send waits for at least as many replicas as with Apache") {
   const fake_machine machine;
   const std::string text = controller_mode;
-  CHECK(machine.broker(text).broker_role == broker_role_type::async_master);
+  CHECK(machine.broker(text).replicas_min() == 2);
+  CHECK(machine.broker(text + "brokerRole=SLAVE").replicas_min() == 2);
+  CHECK_FALSE(machine.broker(text + "brokerRole=ASYNC_MASTER").is_synchronous());
+  CHECK(machine.broker(text + "minInSyncReplicas=1").replicas_min() == 1);
+  CHECK(machine.broker("brokerRole=SYNC_MASTER").replicas_min() == 2);
+  CHECK(machine.read("brokerRole=SYNC_MASTER").notes.size() == 1);
+  CHECK(machine.broker("").store.flush_disk == flush_disk_type::sync_flush);
+  CHECK(machine.broker("flushDiskType=").store.flush_disk == flush_disk_type::sync_flush);
+  CHECK(machine.broker("flushDiskType=ASYNC_FLUSH").store.flush_disk
+        == flush_disk_type::async_flush);
   CHECK(machine.broker(text + "allAckInSyncStateSet=true").broker_role
         == broker_role_type::sync_master);
   CHECK(machine.broker(text + "inSyncReplicas=2").min_in_sync_replicas == 2);

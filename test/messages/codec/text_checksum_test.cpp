@@ -21,8 +21,20 @@ TEST_CASE("text_checksum: each flipped bit is undone, and an edit stays") {
   }
   auto edited = stored;
   edited.replace(edited.find("500"), 3, "168");
-  CHECK(check_text(edited).state == result::edited);
+  CHECK(check_text(edited).state == result::corrupt);
   CHECK(check_text(edited).text.find("168") != std::string::npos);
+}
+
+TEST_CASE("text_checksum: a cut or corrupt checksum line is not a removed one") {
+  const std::string text = R"({"deletedTopics":{"u":4096}})";
+  auto stored = with_text_checksum(text);
+  stored[stored.find('u')] = 't';
+  for (auto size = text.size() + 2; size < stored.size(); ++size)
+    CHECK(check_text(stored.substr(0, size)).state == result::corrupt);
+  stored[stored.rfind('\t')] = '\r';
+  CHECK(check_text(stored).state == result::corrupt);
+  for (const auto* end : {"", "\n", "\r\n", " \n\n"})
+    CHECK(check_text(text + end).state == result::intact);
 }
 
 } // namespace cafmq::text_checksum_test

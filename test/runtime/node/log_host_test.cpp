@@ -70,20 +70,15 @@ TEST_CASE_FIXTURE(stage, "log_host: the log visits the sockets' thread while the
   CHECK_FALSE(visits(slow));
 }
 
-TEST_CASE_FIXTURE(stage, "log_host: what other threads send, and all of a synchronous flush, runs "
-                         "in the log's own thread") {
+TEST_CASE_FIXTURE(stage, "log_host: what other threads send runs in the log's own thread") {
   log_host host{*system, true, 1h};
   thread_probe log;
   host.exec_later(&log);
   const auto where = log.await();
   CHECK(where != sockets.thread_id());
   CHECK(where != std::this_thread::get_id());
-  log_host synchronous{*system, false, 1h};
-  CHECK_FALSE(visits(synchronous));
-  synchronous.allow_visits(true); // a change of flushDiskType does not overrule the node
-  CHECK_FALSE(visits(synchronous));
-  host.allow_visits(false);
-  CHECK_FALSE(visits(host));
+  log_host apart{*system, false, 1h};
+  CHECK_FALSE(visits(apart));
 }
 
 TEST_CASE_FIXTURE(stage, "log_host: every actor that the log wakes runs, in another thread") {

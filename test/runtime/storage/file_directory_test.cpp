@@ -1,6 +1,8 @@
 #include <algorithm>
+#include <atomic>
 #include <doctest/doctest.h>
 #include <fstream>
+#include <thread>
 
 #include "runtime/storage/file_directory.hpp"
 #include "runtime/storage/memory_directory.hpp"
@@ -92,6 +94,26 @@ TEST_CASE("file_directory: a place that cannot be made is refused with its name"
   REQUIRE_FALSE(locked);
   CHECK(code_of(locked.error()) == errc::io_error);
   CHECK(sentence(locked.error()).find("/proc/no") != std::string::npos);
+}
+
+TEST_CASE("file_directory: zeros that are written ahead never replace what a writer has written") {
+  const test::temporary_directory scratch;
+  file_directory place{scratch.path()};
+  constexpr std::int64_t size = 8 << 20;
+  const auto file = *place.create("commitlog/0", size);
+  file->write_ahead(0, 1 << 20);
+  CHECK(file->written_end() >= 1 << 20);
+  std::atomic<std::int64_t> end{0};
+  std::jthread flusher{[&] {
+    for (std::int64_t from = 0; from < size; from = end)
+      file->write_ahead(from, std::min(from + (1 << 18), size));
+  }};
+  const std::vector<std::uint8_t> record(512, 7);
+  for (; end < size; end += std::ssize(record))
+    CHECK(file->write(end, record));
+  flusher.join();
+  REQUIRE(file->map());
+  CHECK(std::ranges::count(file->view(), 7) == size);
 }
 
 } // namespace file_directory_test

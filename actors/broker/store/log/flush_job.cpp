@@ -47,6 +47,7 @@ derived_files take_written_files(store_contents& contents) {
 } // namespace
 
 caf::expected<void> sync(const flush_job& job) {
+  if (job.ahead.file) job.ahead.file->write_ahead(job.ahead.from, job.ahead.to);
   for (const auto& file : job.log_files)
     if (auto synced = file->sync(); !synced) return synced;
   if (!job.contents) return caf::unit; // the job is for the log alone

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/broker/store/log/segmented_log.hpp"
 #include "actors/broker/store/recovery/store_checkpoint.hpp"
 #include "actors/broker/store/recovery/store_manifest.hpp"
 #include "actors/broker/store/store_directory.hpp"
@@ -29,9 +30,12 @@ struct flush_job {
   std::vector<store_file_ptr> log_files;
   std::shared_ptr<store_contents> contents; ///< its directory must outlive the job
   log_position log_end;                     ///< the log is synced up to here when it is done
-  bool thorough = false;                    ///< queues and index are complete on the disk then, too
-  store_checkpoint checkpoint;              ///< true when it is done
-  std::int64_t checkpoint_series = 0;       ///< of the store when the job began
+  /// No checkpoint is written for it, because sends wait for each such job.
+  bool is_log_only = false;
+  segmented_log::zero_range ahead{};  ///< written before the sync
+  bool thorough = false;              ///< queues and index are complete on the disk then, too
+  store_checkpoint checkpoint;        ///< true when it is done
+  std::int64_t checkpoint_series = 0; ///< of the store when the job began
 
   struct manifest_save {
     std::shared_ptr<manifest_file> file;

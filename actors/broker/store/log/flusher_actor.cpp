@@ -24,7 +24,7 @@ flusher_handle::behavior_type flusher_actor(flusher_handle::stateful_pointer<Sta
   return {
     [](const sync_files& request) -> caf::result<files_synced> {
       if (auto synced = sync(*request.job); !synced) return synced.error();
-      return files_synced{};
+      return files_synced{request.job->is_log_only};
     },
   };
 }

@@ -22,23 +22,17 @@ struct log_progress {
   }
 };
 
-/// What must have happened to a record before those who wait for it hear so.
-enum class log_safety : std::uint8_t { written, synced };
-
 /// Those who wait until the log has got behind a position.
 template <class Ticket>
 class log_waiters {
 public:
   bool empty() const { return waiting_.empty(); }
   std::size_t size() const { return waiting_.size(); }
-  void add(log_position end, log_safety wanted, Ticket ticket) {
-    waiting_.push_back({end, wanted, std::move(ticket)});
-  }
+  void add(log_position end, Ticket ticket) { waiting_.push_back({end, std::move(ticket)}); }
   /// Calls `tell(ticket)` for each who need not wait any more, in the order in which they came.
   template <class Tell>
-  void settle(const log_progress& progress, Tell&& tell) {
+  void settle(log_position reached, Tell&& tell) {
     std::erase_if(waiting_, [&](waiter& one) {
-      const auto reached = one.wanted == log_safety::synced ? progress.synced : progress.written;
       if (one.end > reached) return false;
       tell(one.ticket);
       return true;
@@ -54,7 +48,6 @@ public:
 private:
   struct waiter {
     log_position end;
-    log_safety wanted = log_safety::written;
     Ticket ticket;
   };
 

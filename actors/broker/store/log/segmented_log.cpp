@@ -22,10 +22,11 @@ caf::expected<void> segmented_log::load() {
       continue;
     }
     if (i->size != segment_bytes_)
-      return make_error(errc::store_corrupt,
-                        directory_.description() + "/" + path + " has " + std::to_string(i->size)
-                          + " bytes, mappedFileSizeCommitLog says " + std::to_string(segment_bytes_)
-                          + ": open the store with the size it was written with");
+      return make_error(
+        errc::store_corrupt,
+        directory_.description() + "/" + path + " has " + std::to_string(i->size)
+          + " bytes, mappedFileSizeCommitLog says " + std::to_string(segment_bytes_)
+          + ": either the file has been cut, or the store was written with another size");
     if (!segments_.empty() && *first != segments_.back().first + segment_bytes_)
       return make_error(errc::store_corrupt, directory_.description() + "/" + path
                                                + " does not follow the previous file; "
@@ -103,6 +104,17 @@ caf::expected<void> segmented_log::write(log_position at, std::span<const std::u
   return target.file->write(at.value - target.first, bytes);
 }
 
+segmented_log::zero_range segmented_log::take_range_ahead(log_position end) {
+  // One sync writes each step and its metadata, so a larger one would delay that sync.
+  const auto step = std::min<std::int64_t>(1 << 20, segment_bytes_ / 16);
+  const auto from = std::max(written_ahead_, end);
+  if (empty() || from - end >= step / 2 || from >= capacity()) return {};
+  written_ahead_ = std::min(from + step, capacity());
+  const auto& last = segments_.back();
+  if (from.value < last.first) return {};
+  return {last.file, from.value - last.first, written_ahead_.value - last.first};
+}
+
 std::vector<store_file_ptr>
 segmented_log::handles_between(log_position from, log_position to,
                                store_file_ptr log_segment::*handle) const {
@@ -135,6 +147,7 @@ void segmented_log::release_flusher_files(log_position synced) {
 }
 
 caf::expected<void> segmented_log::truncate(log_position end) {
+  written_ahead_ = {};
   if (auto dropped = drop_next(); !dropped) return dropped;
   while (!segments_.empty() && segments_.back().first >= end.value) {
     if (segments_.back().first == end.value && segments_.size() == 1) break;
@@ -148,6 +161,7 @@ caf::expected<void> segmented_log::truncate(log_position end) {
 }
 
 caf::expected<void> segmented_log::clear() {
+  written_ahead_ = {};
   if (auto dropped = drop_next(); !dropped) return dropped;
   while (!segments_.empty()) { // the newest first: what a crash leaves is a log that ends earlier
     if (auto removed = directory_.remove(path_of(segments_.back().first)); !removed) return removed;

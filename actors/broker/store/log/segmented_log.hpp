@@ -43,6 +43,15 @@ public:
   caf::expected<void> drop_next();
   /// Error: io_error, also if no single file holds the range.
   caf::expected<void> write(log_position at, std::span<const std::uint8_t> bytes);
+  /// A part of a file, for `store_file::write_ahead`.
+  struct zero_range {
+    store_file_ptr file; ///< null: none
+    std::int64_t from = 0;
+    std::int64_t to = 0;
+  };
+  /// What is due to be written ahead when the log ends at `end`. Each range is returned once.
+  zero_range take_range_ahead(log_position end);
+
   /// Files that hold any of `from`..`to`; none when that is empty.
   std::vector<store_file_ptr> files_between(log_position from, log_position to) const;
   /// The same files as the flusher opened them. The system tells of bytes that it could not write
@@ -91,7 +100,8 @@ private:
   store_directory& directory_;
   std::string folder_;
   std::int64_t segment_bytes_;
-  segment_list segments_;                     // the writer's
+  segment_list segments_; // the writer's
+  log_position written_ahead_;
   std::atomic<std::int64_t> next_wanted_{-1}; // where the file to be made ahead begins; -1: none
   std::mutex next_mutex_;                     // held while it is made; guards the next two
   std::int64_t next_made_ = -1;               // its file may exist

@@ -36,9 +36,7 @@ controller:
   listenPort: 9878
   controllerPeers: {{ include "cafmq.addresses" (list . 9878) }}
   controllerStorePath: /var/lib/cafmq/controller
-{{- if gt (dig "broker" "minInSyncReplicas" 1 .brokers.settings | int) 1 }}
   initialReplicas: {{ .brokers.replicas }}
-{{- end }}
 console:
   bindAddress: 0.0.0.0
   listenPort: 9880

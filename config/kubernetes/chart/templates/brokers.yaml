@@ -1,6 +1,10 @@
-{{- $needed := dig "broker" "minInSyncReplicas" 1 .Values.brokers.settings | int }}
+{{- /* Without minInSyncReplicas, or with 0, a SYNC_MASTER needs a majority of the replicas, and at least two. */}}
+{{- $needed := dig "broker" "minInSyncReplicas" 0 .Values.brokers.settings | int }}
+{{- $role := dig "broker" "brokerRole" "SYNC_MASTER" .Values.brokers.settings }}
 {{- if gt $needed (int .Values.brokers.replicas) }}
 {{- fail (printf "brokers.replicas must be at least minInSyncReplicas, which is %d: the brokers would refuse all sends" $needed) }}
+{{- else if and (eq $needed 0) (eq (int .Values.brokers.replicas) 1) (ne $role "ASYNC_MASTER") }}
+{{- fail "a single replica would refuse all sends: raise brokers.replicas, or accept a single copy with brokers.settings.broker.minInSyncReplicas=1" }}
 {{- end }}
 {{- $balances := dig "controller" "balanceMasters" false .Values.nameServers.settings }}
 {{- range $broker := .Values.brokers.names }}

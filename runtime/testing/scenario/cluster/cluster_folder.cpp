@@ -190,7 +190,8 @@ private:
     if (&first != &file)
       role = {
         (own.async_learner ? "standby-" : "") + own.broker_name + "-" + id, {}, own.broker_name};
-    const auto inherited = &first == &file ? settings{} : first.values;
+    auto inherited = &first == &file ? settings{} : first.values;
+    inherited.broker.controller_addr = own.controller_addr; // the default role depends on it
     for (const auto* field : changed_fields(file.values, inherited, {"broker", "store"}))
       if (!is_fixed_slave || field->key != "brokerRole")
         role.settings.push_back(std::string{field->key} + "="

@@ -48,6 +48,7 @@ caf::expected<settings> node_settings::of(const std::string& node) const {
   defaults.sections.emplace(
     std::ranges::count(all_name_servers(scenario_), node) > 0 ? "namesrv" : "controller");
   if (defaults.has("controller")) defaults.controller.balance_masters = scenario_.balances_masters;
+  if (elects_first_replica_alone()) defaults.controller.initial_replicas = 1;
   return configured(std::move(defaults), node, given);
 }
 
@@ -56,6 +57,9 @@ caf::expected<settings> node_settings::of_broker(const broker_role& broker,
                                                  std::vector<std::string> given) const {
   auto defaults = standalone_settings();
   defaults.broker = defaults_;
+  defaults.broker.awaits_other_site = false; // the standby site starts later
+  // Their addresses, on which the default depends, are added later.
+  if (uses_controllers(broker.name)) defaults.broker.broker_role = broker_role_type::sync_master;
   auto& segment_bytes = defaults.broker.store.mapped_file_size_commit_log;
   segment_bytes = std::max<std::int64_t>(segment_bytes, segment_bytes_for(scenario_));
   if (is_in_standby_site(scenario_, broker.name)) defaults.broker.broker_id = 1; // for the check
@@ -83,6 +87,19 @@ caf::expected<settings> node_settings::of_broker(const broker_role& broker,
   else if (!broker.slave_of.empty())
     config.broker_role = broker_role_type::slave;
   return values;
+}
+
+bool node_settings::elects_first_replica_alone() const {
+  const auto is_there = [&](const std::string& node) { return is_there_at_first(scenario_, node); };
+  const auto has_slaves = [&](const std::string& broker) {
+    return std::ranges::count_if(
+             members_of(scenario_, broker),
+             [&](const broker_role* one) { return !is_in_standby_site(scenario_, one->name); })
+           > 1;
+  };
+  return !std::ranges::all_of(nodes_of(scenario_), is_there)
+         || !std::ranges::all_of(broker_names(scenario_), has_slaves)
+         || has_step(scenario_, {deed::join_controllers});
 }
 
 bool node_settings::uses_controllers(const std::string& broker) const {

@@ -25,6 +25,8 @@ public:
 
   /// For the next start of a name server, controller or broker. Error: config_invalid.
   caf::expected<settings> of(const std::string& node) const;
+  /// Whether a first election cannot wait for the other replicas, because some node starts later.
+  bool elects_first_replica_alone() const;
   bool uses_controllers(const std::string& broker) const;
   /// Applies a step `configure` or `joinControllers` to one of its brokers.
   void change(const step& what, const std::string& broker);

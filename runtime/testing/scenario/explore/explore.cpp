@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/testing/scenario/explore/dice.hpp"
+#include "runtime/testing/scenario/explore/durability_scenario.hpp"
 #include "runtime/testing/scenario/explore/grpc_scenario.hpp"
 #include "runtime/testing/scenario/explore/lane_scenario.hpp"
 #include "runtime/testing/scenario/explore/liveness_scenario.hpp"
@@ -62,7 +63,7 @@ public:
       add_copies(story_, copy_random_, quick_);
     add_trouble(story_, random_, quick_);
     if (has_slaves_) add_copy_trouble(story_, copy_random_);
-    if (is_strict_) narrow_power_cuts(story_, copy_random_);
+    if (is_strict_ && !syncs_each_send(story_)) narrow_power_cuts(story_, copy_random_);
     if (is_strict_ && copy_random_.chance(30)) add_isolated_replica(story_, copy_random_);
     return without_senseless_steps(std::move(story_));
   }
@@ -78,7 +79,7 @@ private:
     for (std::size_t i = 0; i < count; ++i) {
       broker_role broker{names[i]};
       const bool is_sync = all_sync || random_.chance(20);
-      if (is_sync) broker.settings.push_back("flushDiskType=SYNC_FLUSH");
+      if (!is_sync) broker.settings.push_back("flushDiskType=ASYNC_FLUSH");
       add_timeouts(broker.settings);
       add_store(broker.settings);
       story_.brokers.push_back(std::move(broker));
@@ -330,6 +331,7 @@ story invent(std::uint64_t seed, family of) {
   if (of == family::liveness || (of == family::strict && seed % 7 >= 5))
     return invent_liveness(seed);
   if (of == family::sites) return invent_sites(seed);
+  if (of == family::durability) return invent_durability(seed);
   if (of == family::truncations) return invent_truncation(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);

@@ -22,6 +22,7 @@ enum class family : std::uint8_t {
   crossings,     ///< `invent_crossing`: strict ones with any features of the read path together
   sites,         ///< `invent_sites`: a standby site is promoted, as planned or by force
   truncations,   ///< `invent_truncation`: a failover undoes a change, and its master returns
+  durability,    ///< `invent_durability`: all machines lose power, or one returns damaged
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

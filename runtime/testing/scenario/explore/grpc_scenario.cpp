@@ -57,8 +57,8 @@ private:
     // A lite topic moves while one of several brokers is not registered: docs/limits.md.
     if (topic().type == "LITE") story_.brokers.resize(1);
     for (auto& broker : story_.brokers)
-      broker.settings = {"flushDiskType=SYNC_FLUSH", "registerNameServerPeriod=10000",
-                         "mappedFileSizeCommitLog=65536", "drainGracePeriod=2000"};
+      broker.settings = {"registerNameServerPeriod=10000", "mappedFileSizeCommitLog=65536",
+                         "drainGracePeriod=2000"};
     if (is_replicated) {
       add_strict_replicas(story_, random_);
       story_.controllers = 1;

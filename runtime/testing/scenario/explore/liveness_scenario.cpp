@@ -50,7 +50,8 @@ private:
   void add_cluster() {
     story_.name_servers = {"name-server-1", "name-server-2", "name-server-3"};
     story_.brokers = {{"broker-a", {"mappedFileSizeCommitLog=65536"}}};
-    if (random_.chance(35)) story_.brokers.back().settings.emplace_back("flushDiskType=SYNC_FLUSH");
+    if (!random_.chance(65))
+      story_.brokers.back().settings.emplace_back("flushDiskType=ASYNC_FLUSH");
     add_strict_replicas(story_, random_);
     story_.controllers = liveness_machines;
     story_.topics.push_back({"orders", random_.one_of({1, 2, 4})});

@@ -29,7 +29,7 @@ broker_role aging_broker(const std::string& name, dice& random) {
   add({"mappedFileSizeCommitLog=8192", "mappedFileSizeCommitLog=16384"});
   add({"mappedFileSizeConsumeQueue=100", "mappedFileSizeConsumeQueue=2000"});
   add({"", "", "fileReservedTime=24", "fileReservedTime=168"});
-  add({"", "flushDiskType=SYNC_FLUSH"});
+  add({"flushDiskType=ASYNC_FLUSH", ""});
   // A resend waits on level 1, and the first retry on level 3.
   add({"messageDelayLevel=1s 1s 1s 2s 2d 7d", "messageDelayLevel=1s 1s 1s 2s 2d 7d",
        "messageDelayLevel=1s 1s 4d 2s 2d 7d"});
@@ -54,8 +54,8 @@ void add_aging_nodes(story& to, dice& random, checking mode) {
   auto& master = to.brokers.front().settings;
   add_replication_timeouts(master);
   const bool is_sync = random.chance(70);
-  if (is_sync) master.emplace_back("brokerRole=SYNC_MASTER");
-  if (is_sync && random.chance(25)) master.emplace_back("minInSyncReplicas=2");
+  master.emplace_back(is_sync ? "brokerRole=SYNC_MASTER" : "brokerRole=ASYNC_MASTER");
+  if (is_sync && !random.chance(25)) master.emplace_back("minInSyncReplicas=1");
   for (int i = 1, slaves = random.one_of({1, 1, 1, 2}); i <= slaves; ++i)
     to.brokers.push_back({"broker-a-slave-" + std::to_string(i), {}, "broker-a"});
 }

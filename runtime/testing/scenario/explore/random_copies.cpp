@@ -144,7 +144,10 @@ void add_copies(story& to, dice& random, int quick) {
   for (const auto& master : masters) {
     if (&master != &masters.front() && random.chance(50)) continue;
     auto& settings = std::ranges::find(to.brokers, master.name, &broker_role::name)->settings;
-    if (random.chance(60)) settings.push_back("brokerRole=SYNC_MASTER");
+    if (random.chance(60))
+      settings.insert(settings.end(), {"brokerRole=SYNC_MASTER", "minInSyncReplicas=1"});
+    else
+      settings.emplace_back("brokerRole=ASYNC_MASTER");
     add_replication_settings(settings, random, quick);
     const auto slaves = random.one_of({1, 1, 2});
     for (int i = 1; i <= slaves; ++i)

@@ -13,9 +13,6 @@ void add_strict_replicas(story& to, dice& random) {
   assert(to.brokers.size() == broker_names(to).size());
   to.is_strict = true;
   to.controllers = random.one_of({1, 3, 3});
-  for (auto& master : to.brokers)
-    master.settings.insert(master.settings.end(),
-                           {"brokerRole=SYNC_MASTER", "minInSyncReplicas=2"});
   for (const auto& master : broker_names(to))
     for (const auto* suffix : {"-slave-1", "-slave-2"})
       to.brokers.push_back({master + suffix, {}, master});

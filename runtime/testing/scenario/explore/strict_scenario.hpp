@@ -10,8 +10,8 @@ namespace cafmq::scenario {
 /// Which kind of scenario a generator makes.
 enum class checking : std::uint8_t { lenient, strict };
 
-/// Makes the scenario strict: it gets controllers, and each broker two slaves, SYNC_MASTER and
-/// minInSyncReplicas=2. Pre: it has no slaves yet.
+/// Makes the scenario strict: it gets controllers, and each broker two slaves. Pre: it has no
+/// slaves yet.
 void add_strict_replicas(story& to, dice& random);
 
 /// Adds a replica that is partitioned from its peers while a new group fails messages, and that

@@ -31,7 +31,8 @@ step unconfirmed_change(const story& of, dice& random) {
   return random.one_of(all);
 }
 
-/// To settle, the simulator skips the longest wait, and nothing would be left to compare.
+} // namespace
+
 void shorten_waits(story& of) {
   for (auto& broker : of.brokers)
     for (auto& one : broker.settings)
@@ -43,7 +44,13 @@ void shorten_waits(story& of) {
       pops = 2s;
 }
 
-} // namespace
+story ending_at(story made, std::chrono::milliseconds at) {
+  for (auto& client : made.clients)
+    if (auto* sender = std::get_if<sender_role>(&client.does))
+      sender->every = sender->every * at.count() / made.lasts.count();
+  made.lasts = at;
+  return without_senseless_steps(std::move(made));
+}
 
 story invent_truncation(std::uint64_t seed) {
   dice random{seed * 61};
@@ -75,11 +82,7 @@ story invent_truncation(std::uint64_t seed) {
     add({.what = deed::heal, .who = {"broker-a", peer}}, 0, 200);
   at += 3s;
   if (random.chance(80)) add({.what = deed::promote, .who = {"broker-a"}}, 1'000, 2'000);
-  for (auto& client : made.clients)
-    if (auto* sender = std::get_if<sender_role>(&client.does))
-      sender->every = sender->every * at.count() / made.lasts.count();
-  made.lasts = at;
-  return without_senseless_steps(std::move(made));
+  return ending_at(std::move(made), at);
 }
 
 } // namespace cafmq::scenario

@@ -10,4 +10,10 @@ namespace cafmq::scenario {
 /// failover, and later becomes the master again.
 story invent_truncation(std::uint64_t seed);
 
+/// To settle, the simulator skips the longest wait, and nothing would be left to compare.
+void shorten_waits(story& of);
+
+/// With senders that take that long, and without the steps that make no sense.
+story ending_at(story made, std::chrono::milliseconds at);
+
 } // namespace cafmq::scenario

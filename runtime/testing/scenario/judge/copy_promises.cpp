@@ -48,9 +48,10 @@ private:
 /// With controllers the in-sync set may shrink to the master, unless minInSyncReplicas forbids it.
 bool waits_for_a_slave(const evidence& seen, std::string_view broker) {
   const auto role = std::ranges::find(seen.of.brokers, broker, &broker_role::name);
-  if (role == seen.of.brokers.end() || setting(role->settings, "brokerRole") != "SYNC_MASTER")
-    return false;
-  const auto minimum = setting(role->settings, "minInSyncReplicas");
+  if (role == seen.of.brokers.end()) return false;
+  const auto settings = settings_in_force(seen.of, *role);
+  if (setting(settings, "brokerRole") != "SYNC_MASTER") return false;
+  const auto minimum = setting(settings, "minInSyncReplicas");
   return seen.of.controllers == 0 || (!minimum.empty() && minimum != "1");
 }
 

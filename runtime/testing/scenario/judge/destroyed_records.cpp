@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 std::vector<std::string> replica_settings(const story& of, std::string_view replica) {
   const auto role = std::ranges::find(of.brokers, replica, &broker_role::name);
-  return role == of.brokers.end() ? std::vector<std::string>{} : settings_of(of, *role);
+  return role == of.brokers.end() ? std::vector<std::string>{} : settings_in_force(of, *role);
 }
 
 /// Whether its master had run for long enough to flush it before its disk met a fault. A slow disk
@@ -107,7 +107,7 @@ std::optional<allowance> reason_to_miss(const audit_entry& destroyed, const stor
   if (destroyed.cause == allowance::unflushed) {
     // Under SYNC_FLUSH the master had synced whatever it confirmed, unless it lost that disk.
     const auto keeps_synced = [&](const broker_role* one) {
-      return setting(settings_of(of, *one), "flushDiskType") == "SYNC_FLUSH"
+      return setting(settings_in_force(of, *one), "flushDiskType") == "SYNC_FLUSH"
              && (replicas.size() == 1 || !met(one));
     };
     if (std::ranges::all_of(replicas, keeps_synced)) return std::nullopt;

@@ -225,7 +225,7 @@ private:
                                                story_time until) const {
     const auto role = std::ranges::find(seen_.of.brokers, broker, &broker_role::name);
     if (seen_.has_slaves(broker) && role != seen_.of.brokers.end()
-        && setting(settings_of(seen_.of, *role), "brokerRole") != "SYNC_MASTER")
+        && setting(settings_in_force(seen_.of, *role), "brokerRole") != "SYNC_MASTER")
       return allowance::async_failover;
     const auto taken = here.taken_at.find(here.owner);
     const auto since = taken == here.taken_at.end() ? here.begun_at : taken->second;

@@ -24,7 +24,8 @@ bool may_go_with_its_master(const evidence& seen, const queue_fate& queue, story
                             story_time until) {
   const auto role = std::ranges::find(seen.of.brokers, queue.broker, &broker_role::name);
   if (role == seen.of.brokers.end() || !seen.has_slaves(queue.broker)) return false;
-  if (seen.of.controllers > 0 && setting(role->settings, "brokerRole") == "SYNC_MASTER")
+  if (seen.of.controllers > 0
+      && setting(settings_in_force(seen.of, *role), "brokerRole") == "SYNC_MASTER")
     return false;
   return std::ranges::any_of(seen.events, [&](const seen_event& one) {
     return one.what == happening::leads && one.at >= since && one.at <= until
@@ -70,7 +71,7 @@ bool may_stand_for_another(const evidence& seen, const seen_event& event,
     // L11: under SYNC_FLUSH nobody hears of a message before the disk has it.
     const auto broker = std::ranges::find(seen.of.brokers, queue.broker, &broker_role::name);
     return broker == seen.of.brokers.end() || !before.was_synced
-           || setting(broker->settings, "flushDiskType") != "SYNC_FLUSH";
+           || setting(settings_in_force(seen.of, *broker), "flushDiskType") != "SYNC_FLUSH";
   });
 }
 

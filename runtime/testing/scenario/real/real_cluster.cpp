@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/storage/file_directory.hpp"
+#include "runtime/testing/scenario/cluster/node_settings.hpp"
 #include "runtime/testing/scenario/log_comparison.hpp"
 #include "runtime/testing/scenario/real/health_checker.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
@@ -75,6 +76,9 @@ void real_cluster::start() {
   start_nodes(servers);
   const auto masters = broker_names(scenario_);
   start_nodes(masters);
+  // Of empty replicas, the one with the lowest id is elected.
+  if (scenario_.controllers > 0 && !node_settings{scenario_, {}}.elects_first_replica_alone())
+    start_nodes(nodes_of(scenario_));
   for (const auto& broker : masters)
     if (processes_.has_run(broker))
       throw_unless_empty(

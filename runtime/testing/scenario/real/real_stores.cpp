@@ -15,6 +15,7 @@ caf::error real_stores::apply(const step& what, const std::string& node) {
   switch (what.what) {
     case deed::wipe_disk: wipe(node); return {};
     case deed::back_up: steps_.back_up(node); return {};
+    case deed::roll_back: steps_.roll_back(node); return {};
     case deed::restore: steps_.restore(node); return {};
     case deed::damage_disk: return damage_log(disk, what.amount, system_random());
     case deed::tear_disk:

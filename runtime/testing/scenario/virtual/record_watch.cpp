@@ -161,7 +161,7 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   }
   const auto replicas = members_of(story_, broker_name_of(story_, process));
   const bool may_lose = std::ranges::any_of(replicas, [&](const broker_role* one) {
-    return setting(settings_of(story_, *one), "brokerRole") != "SYNC_MASTER";
+    return setting(settings_in_force(story_, *one), "brokerRole") != "SYNC_MASTER";
   });
   // What the former site has set aside must come back with the resend.
   if (may_lose && !has_moved

@@ -163,7 +163,7 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
   if (!result.is_quiet || master.empty()) return;
   const bool may_lose_files =
     has_step(of, {deed::delete_file, deed::empty_file, deed::truncate_file, deed::revert_file,
-                  deed::damage_disk, deed::tear_disk, deed::fill_disk});
+                  deed::corrupt_file, deed::damage_disk, deed::tear_disk, deed::fill_disk});
   std::vector<message_place> expired_ends;
   for (const auto& one : result.audit)
     if (one.what == audit_entry::kind::expired_end

@@ -30,6 +30,16 @@ std::string single_fault_rule::admit(const step& what) {
   if (has_standby(story_)) return {}; // it has no step that takes a record
   end_faults(what);
   const auto victims = victims_of(what);
+  // It takes nothing that a replica has confirmed, so it counts against none.
+  if (what.what == deed::power_cut && victims.size() > 1 && !story_.pause_max
+      && syncs_each_send(story_)) {
+    for (const auto& victim : victims) {
+      const auto broker = broker_name_of(story_, victim);
+      if (faulty_.contains(broker) && !has_recovered(broker))
+        return faulty_.at(broker) + " has not recovered from its fault";
+    }
+    return {};
+  }
   std::set<std::string> brokers;
   for (const auto& victim : victims) {
     const auto broker = broker_name_of(story_, victim);

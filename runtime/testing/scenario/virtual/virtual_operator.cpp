@@ -144,6 +144,8 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
   if (cluster_.runs(name)) return make_error(errc::invalid_parameter, name + " is still running");
   if (what.what == deed::back_up) {
     stores_.back_up(name);
+  } else if (what.what == deed::roll_back) {
+    records_.replace(name, [&] { stores_.roll_back(name); });
   } else if (what.what == deed::restore) {
     records_.replace(name, [&] { stores_.restore(name); });
   } else {

@@ -187,7 +187,7 @@ caf::error virtual_performance::add_nodes() {
   return {};
 }
 
-/// The first member of each broker name becomes the master before the others are there.
+/// The first member of each broker name becomes the master: it starts first, and has the lowest id.
 caf::error virtual_performance::start_nodes() {
   const auto is_there = [&](const std::string& name) { return is_there_at_first(story_, name); };
   for (const auto& name : processes_)
@@ -201,7 +201,10 @@ caf::error virtual_performance::start_nodes() {
       if (!is_there(member->name)) continue;
       if (auto problem = start(member->name)) return problem;
       if (!cluster_.runs(member->name)) break; // it is told why
-      if (member->name == broker || uses_controllers(member->name))
+      const bool needs_others = uses_controllers(member->name)
+                                && !settings_.elects_first_replica_alone()
+                                && member != members_of(story_, broker).back();
+      if (!needs_others && (member->name == broker || uses_controllers(member->name)))
         if (auto problem = await(has_begun)) return problem;
     }
   }

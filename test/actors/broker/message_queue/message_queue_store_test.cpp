@@ -90,7 +90,11 @@ struct broker_part {
   }
 
   test::faulty_directory directory;
-  store_config config;
+  store_config config = [] {
+    store_config unsynced; // so that a restart can lose messages
+    unsynced.flush_disk = flush_disk_type::async_flush;
+    return unsynced;
+  }();
   test::deterministic_system system;
   std::shared_ptr<const store_view> view;
   commit_log_handle commit_log;

@@ -184,4 +184,33 @@ TEST_CASE_FIXTURE(table_stage, "copy_table: a slave with pieces in flight stays 
   CHECK(table.in_sync(now).empty());
 }
 
+TEST_CASE_FIXTURE(table_stage, "D30: the slaves alone are a quorum for what both have") {
+  require(copy_rule::all_copies, {1, 2}, 2);
+  follow(1);
+  follow(2);
+  hear(1, 300, 400);
+  hear(2, 100, 400);
+  CHECK(table.progress({400}).copied.value == 300);
+  CHECK(table.progress({400}).copied_by_slaves.value == 100);
+  require(copy_rule::all_copies, {1, 2});
+  CHECK(table.progress({400}).copied_by_slaves.value == 0);
+}
+
+TEST_CASE_FIXTURE(table_stage, "copy_table: a slave that is always one sync behind is in sync") {
+  follow(1);
+  for (std::int64_t end = 200; end < 500; end += 100, now += 20ms)
+    REQUIRE(table.hear(1, {end - 100}, {end}, now, {end}));
+  CHECK(table.in_sync(now) == std::vector<std::int64_t>{1});
+}
+
+TEST_CASE_FIXTURE(table_stage, "copy_table: a slave that fetches and confirms nothing hangs") {
+  follow(1);
+  hear(1, 100, 100);
+  for (std::int64_t end = 200; end < 1'400; end += 100, now += 250ms) {
+    REQUIRE(table.hear(1, {100}, {end}, now, {end}));
+    table.drop_slow(now);
+  }
+  CHECK(table.in_sync(now).empty());
+}
+
 } // namespace copy_table_test

@@ -57,15 +57,16 @@ TEST_CASE("commit_log: sends that wait together are one burst with one sync") {
   CHECK(told->max.value == 20);
 }
 
-TEST_CASE("D16: under SYNC_FLUSH a message with WAIT=false is answered without a sync") {
+TEST_CASE("D16, L11: a send with WAIT=false is answered before the sync, and shown after it") {
   log_stage s{flush_disk_type::sync_flush};
   auto batch = batch_of("orders", 0, {"x"});
   batch.wait_store = false;
-  auto before = s.directory.syncs();
+  s.directory.now.syncs_fail = true;
   REQUIRE(s.send(batch));
-  CHECK(s.directory.syncs() == before);
-  REQUIRE(s.send(batch_of("orders", 0, {"y"})));
-  CHECK(s.directory.syncs() > before);
+  CHECK(s.stored() == 0);
+  s.directory.now.syncs_fail = false;
+  s.system.advance(1s);
+  CHECK(s.stored() == 1);
 }
 
 TEST_CASE(
@@ -296,7 +297,8 @@ TEST_CASE("L11: under SYNC_FLUSH nothing can be read before it is synced") {
     REQUIRE(s.send(batch_of("orders", 0, {"x"})));
   CHECK(seen == std::vector<std::int64_t>{0, 1, 2});
   s.directory.now.syncs_fail = true;
-  CHECK_FALSE(s.send(batch_of("orders", 0, {"refused"})));
+  CHECK(code_of(s.send(batch_of("orders", 0, {"in doubt"})).error()) == errc::outcome_unknown);
+  s.system.advance(2s);
   CHECK(s.stored() == 3);
 }
 

@@ -230,23 +230,25 @@ TEST_CASE("unconfirmed messages that a truncation keeps are shown when they are 
   CHECK(replica.bodies("orders", 0) == numbered(0, 3));
 }
 
-TEST_CASE("a burst that a slave has copied survives a failed sync, hidden until it is synced") {
+TEST_CASE("a burst that a slave has copied survives a failed sync") {
   stage master;
   master.store->hold_back(true);
   REQUIRE(master.store->append(batch_of("orders", 0, numbered(0, 3)), master.now));
   REQUIRE(master.store->commit());
-  const auto end = master.store->offer_burst();
+  master.store->publish(master.now);
+  const auto end = master.store->end();
   const auto piece = master.store->view()->read_log({0}, 4096);
   REQUIRE(piece);
   CHECK(std::ssize(piece->bytes.span()) == end.value);
   master.directory.now.syncs_fail = true;
-  REQUIRE_FALSE(master.store->sync());
-  master.store->publish(master.now);
+  const auto job = master.store->start_sync();
+  master.store->finish_flush(job, sync(job).error());
   CHECK(master.store->end() == end);
-  master.store->confirm(end);
+  CHECK(master.store->synced_end() < end);
   CHECK(master.bodies("orders", 0).empty());
   master.directory.now.syncs_fail = false;
   REQUIRE(master.store->probe());
+  CHECK(master.store->synced_end() == end);
   master.store->confirm(end);
   CHECK(master.bodies("orders", 0) == numbered(0, 3));
 }

@@ -100,6 +100,20 @@ TEST_CASE_FIXTURE(fixture,
   CHECK(sends.take_batches().size() == requests_in_flight_max);
 }
 
+TEST_CASE_FIXTURE(fixture, "send_batcher: sends do not wait for each other's slow syncs") {
+  sends.show(view_of({"a"}, {"a"}, 1), now);
+  send(1);
+  send_receipt slow;
+  slow.commit_micros = 20'000;
+  sends.succeeded(next_batch().number, slow);
+  std::size_t requests = 0;
+  for (int i = 0; i < 20; ++i) {
+    send(1);
+    requests += sends.take_batches().size();
+  }
+  CHECK(requests == 11);
+}
+
 TEST_CASE_FIXTURE(fixture, "send_batcher: beside many sends under way a few wait for each other, "
                            "beside a few they do not") {
   const int many = 4 * static_cast<int>(under_way_for_one);

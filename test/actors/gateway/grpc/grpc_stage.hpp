@@ -29,6 +29,7 @@ struct grpc_cluster : simulation::simulated_cluster {
       add_controller("controller");
       REQUIRE_FALSE(start("controller"));
       config.broker_role = broker_role_type::sync_master;
+      config.min_in_sync_replicas = 1; // a lone replica goes on
       config.broker_id = 1;
     }
     add_and_start("a");

@@ -34,18 +34,18 @@ TEST_CASE("log_writer: what gathers is written at once, and a blank closes a ful
   CHECK(log.read({100}).bytes[0] == 0);
 }
 
-TEST_CASE("log_waiters: each waits for what it was promised, and hears in order") {
+TEST_CASE("log_waiters: each waits for its position, and hears in order") {
   log_waiters<int> waiters;
-  waiters.add({10}, log_safety::synced, 1);
-  waiters.add({20}, log_safety::written, 2);
-  waiters.add({30}, log_safety::written, 3);
+  waiters.add({20}, 1);
+  waiters.add({10}, 2);
+  waiters.add({30}, 3);
   std::vector<int> told;
   const auto tell = [&](int ticket) { told.push_back(ticket); };
-  waiters.settle({{20}, {9}, {0}}, tell);
+  waiters.settle({19}, tell);
   CHECK(told == std::vector{2});
-  waiters.settle({{30}, {10}, {0}}, tell);
+  waiters.settle({30}, tell);
   CHECK(told == std::vector{2, 1, 3});
-  waiters.add({40}, log_safety::synced, 4);
+  waiters.add({40}, 4);
   waiters.refuse(tell);
   CHECK(told.back() == 4);
   CHECK(waiters.empty());

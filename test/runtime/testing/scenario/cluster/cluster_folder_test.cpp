@@ -43,7 +43,7 @@ TEST_CASE("cluster_folder: settings are taken over, and no address, path or pass
                "controllerAddr": "production:2", "advertisedHost": "production",
                "plainAclFile": "/production/acl", "initAuthenticationUser": "root:production"},
     "store": {"storePathRootDir": "/production", "tieredStoreFilePath": "s3://production/a",
-              "flushDiskType": "SYNC_FLUSH"}})";
+              "flushDiskType": "ASYNC_FLUSH"}})";
   story scenario;
   REQUIRE(to_lines(read_cluster_folder(given.path(), scenario)) == "");
   const cluster_files files{
@@ -55,7 +55,7 @@ TEST_CASE("cluster_folder: settings are taken over, and no address, path or pass
       all += text;
   CAPTURE(all);
   CHECK(all.find("production") == std::string::npos);
-  for (const auto* kept : {"SYNC_FLUSH", R"("masterLease": 4000)", R"("ioThreads": 3)",
+  for (const auto* kept : {"ASYNC_FLUSH", R"("masterLease": 4000)", R"("ioThreads": 3)",
                            R"("aclEnable": true)", "tieredStoreFilePath"})
     CHECK(all.find(kept) != std::string::npos);
 

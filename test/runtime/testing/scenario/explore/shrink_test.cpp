@@ -73,14 +73,14 @@ TEST_CASE("a failing story: keeps the number of messages that it needs, and the 
 }
 
 TEST_CASE("a failing story: a setting that matters stays, all others go") {
-  const auto is_sync = [](const broker_role& broker) {
-    return std::find(broker.settings.begin(), broker.settings.end(), "flushDiskType=SYNC_FLUSH")
+  const auto is_async = [](const broker_role& broker) {
+    return std::find(broker.settings.begin(), broker.settings.end(), "flushDiskType=ASYNC_FLUSH")
            != broker.settings.end();
   };
   const shrunk small{
-    [&](const story& of) { return std::any_of(of.brokers.begin(), of.brokers.end(), is_sync); }};
+    [&](const story& of) { return std::any_of(of.brokers.begin(), of.brokers.end(), is_async); }};
   REQUIRE(small.what.brokers.size() == 1);
-  CHECK(small.what.brokers[0].settings == std::vector<std::string>{"flushDiskType=SYNC_FLUSH"});
+  CHECK(small.what.brokers[0].settings == std::vector<std::string>{"flushDiskType=ASYNC_FLUSH"});
 }
 
 TEST_CASE("a failing story: nothing speaks of a process that is gone") {

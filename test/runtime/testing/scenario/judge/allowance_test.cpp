@@ -37,7 +37,7 @@ TEST_CASE("allowance counts: they survive their text, and sum up by cases and by
 }
 
 TEST_CASE("allowances: a strict scenario accepts an operator's deletion, and no loss") {
-  told_run told;
+  told_run told{{"flushDiskType=ASYNC_FLUSH"}};
   told.acknowledged(1'000, 0, 0);
   told.befalls(2'000, deed::power_cut, happening::lost_power, "broker-a");
   CHECK(outcome(told, nothing_acknowledged_is_lost) == "unflushed=1");

@@ -55,12 +55,12 @@ TEST_CASE("D27: a SYNC_MASTER confirms a retry only when a slave has it") {
         == "broker-a confirmed the retry at position 200 at 0.004 s, and no slave had it");
 }
 
-TEST_CASE("D6: with controllers, SEND_OK needs a copy if minInSyncReplicas says so") {
+TEST_CASE("D6: with controllers, SEND_OK needs a copy unless minInSyncReplicas is 1") {
   copied_run told{"SYNC_MASTER", 3};
   told.sent(3, 0);
-  CHECK(told.keeps(synchronous_sends_are_copied));
-  told.of.brokers[0].settings.emplace_back("minInSyncReplicas=2");
   CHECK_FALSE(told.keeps(synchronous_sends_are_copied));
+  told.of.brokers[0].settings.emplace_back("minInSyncReplicas=1");
+  CHECK(told.keeps(synchronous_sends_are_copied));
 }
 
 TEST_CASE("D8: with a lost disk only those messages may be gone that no slave had") {

@@ -67,21 +67,21 @@ TEST_CASE("nothing acknowledged is lost: a killed process excuses nothing") {
 }
 
 TEST_CASE("nothing acknowledged is lost: a power cut takes what was not flushed, and no more") {
-  auto young = loses_from(0);
+  auto young = loses_from(0, {"flushDiskType=ASYNC_FLUSH"});
   young.befalls(10'400, deed::power_cut, happening::lost_power, "broker-a");
   CHECK(keeps(young, is_lost)); // a flush comes every 10 s, and is looked for every 500 ms
   CHECK(is_lost({young.of, young.run}).detail
         == "10 not flushed before a power failure; set flushDiskType=SYNC_FLUSH");
 
-  auto old = loses_from(0);
+  auto old = loses_from(0, {"flushDiskType=ASYNC_FLUSH"});
   old.befalls(10'600, deed::power_cut, happening::lost_power, "broker-a");
   CHECK_FALSE(keeps(old, is_lost));
 
-  auto quick = loses_from(5, {"flushCommitLogThoroughInterval=1000"});
+  auto quick = loses_from(5, {"flushDiskType=ASYNC_FLUSH", "flushCommitLogThoroughInterval=1000"});
   quick.befalls(9'100, deed::power_cut, happening::lost_power, "broker-a");
   CHECK(is_lost({quick.of, quick.run}).detail.starts_with("message shop 5 was"));
 
-  auto synced = loses_from(9, {"flushDiskType=SYNC_FLUSH"});
+  auto synced = loses_from(9);
   synced.befalls(9'001, deed::power_cut, happening::lost_power, "broker-a");
   CHECK_FALSE(keeps(synced, is_lost));
 }
@@ -95,7 +95,7 @@ TEST_CASE("nothing acknowledged is lost: a receipt that says FLUSH_DISK_TIMEOUT 
 }
 
 TEST_CASE("nothing acknowledged is lost: a broker that does not run cannot flush") {
-  told_run told;
+  told_run told{{"flushDiskType=ASYNC_FLUSH"}};
   told.acknowledged(1'000, 0, 0);
   told.befalls(2'000, deed::freeze, happening::frozen, "broker-a");
   told.befalls(60'000, deed::thaw, happening::thawed, "broker-a");
@@ -105,12 +105,12 @@ TEST_CASE("nothing acknowledged is lost: a broker that does not run cannot flush
 
 TEST_CASE(
   "nothing acknowledged is lost: other brokers' power cuts, and earlier ones, do not count") {
-  auto told = loses_from(9);
+  auto told = loses_from(9, {"flushDiskType=ASYNC_FLUSH"});
   told.of.brokers.push_back({"broker-b"});
   told.befalls(9'001, deed::power_cut, happening::lost_power, "broker-b");
   CHECK_FALSE(keeps(told, is_lost));
 
-  told_run later;
+  told_run later{{"flushDiskType=ASYNC_FLUSH"}};
   later.befalls(500, deed::power_cut, happening::lost_power, "broker-a");
   later.acknowledged(1'000, 0, 0);
   CHECK_FALSE(keeps(later, is_lost));

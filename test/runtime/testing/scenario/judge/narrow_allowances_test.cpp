@@ -303,8 +303,9 @@ TEST_CASE("real runs: a failover may lose only what the new master had no time t
       told.of.senders = {{.client = "shop", .lost_max = 0}};
       told.of.groups = {{.group = "billing", .lost_max = 1}};
       told.does(20'000, deed::cut, {"broker-a", "other"});
+      told.of.brokers[0].settings = {"brokerRole=ASYNC_MASTER"};
       if (has_standby_site) {
-        told.of.brokers[0].settings = {"brokerRole=SYNC_MASTER"};
+        told.of.brokers[0].settings = {"brokerRole=SYNC_MASTER", "minInSyncReplicas=1"};
         told.of.brokers[1].settings = {"asyncLearner=true"};
         told.does(22'000, deed::force_site, {"other"});
       }

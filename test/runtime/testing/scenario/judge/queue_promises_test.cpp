@@ -63,11 +63,11 @@ TEST_CASE("each offset stands for one message: unless the log has lost its end i
     told.run.events[told.run.events.size() - 2].place.offset = 0;
     return keeps(told, each_offset_is_one_message);
   };
-  CHECK_FALSE(rewritten(deed::kill, happening::killed, 2'000, {}));
-  CHECK(rewritten(deed::power_cut, happening::lost_power, 2'000, {}));
-  CHECK_FALSE(rewritten(deed::power_cut, happening::lost_power, 500, {}));
-  CHECK_FALSE(
-    rewritten(deed::power_cut, happening::lost_power, 2'000, {"flushDiskType=SYNC_FLUSH"}));
+  const std::vector<std::string> unsynced{"flushDiskType=ASYNC_FLUSH"};
+  CHECK_FALSE(rewritten(deed::kill, happening::killed, 2'000, unsynced));
+  CHECK(rewritten(deed::power_cut, happening::lost_power, 2'000, unsynced));
+  CHECK_FALSE(rewritten(deed::power_cut, happening::lost_power, 500, unsynced));
+  CHECK_FALSE(rewritten(deed::power_cut, happening::lost_power, 2'000, {}));
   for (auto fault : {deed::tear_disk, deed::wipe_disk, deed::damage_disk})
     CHECK(rewritten(fault, happening::step_done, 2'000, {"flushDiskType=SYNC_FLUSH"}));
   CHECK_FALSE(rewritten(deed::fill_disk, happening::step_done, 2'000, {}));

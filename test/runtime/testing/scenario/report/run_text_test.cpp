@@ -80,7 +80,8 @@ TEST_CASE("timeline: endless trouble is told once, and of too many faults only t
 
 TEST_CASE("results: each form shows a permitted loss, the new master, and a step without effect") {
   const auto read = read_story(R"({
-    "brokers": {"a": {}, "b": {"slaveOf": "a"}}, "controllers": 3, "topics": {"orders": {}},
+    "brokers": {"a": {"brokerRole": "ASYNC_MASTER"}, "b": {"slaveOf": "a"}},
+    "controllers": 3, "topics": {"orders": {}},
     "clients": {"shop": {"sends": "orders", "every": "100ms"}}, "lasts": "8s",
     "steps": [{"at": "1050ms", "cut": ["a", "b"]}, {"at": "1550ms", "kill": "a"},
               {"at": "7s", "kill": ["controller-1", "controller-2", "controller-3"]},
@@ -95,7 +96,7 @@ TEST_CASE("results: each form shows a permitted loss, the new master, and a step
     const auto text = form(of, played, virtual_run);
     CHECK(has(text, "5 acknowledged messages lost"));
     CHECK(has(text, "brokerRole=SYNC_MASTER"));
-    CHECK(has(text, "(line 6) did not take effect"));
+    CHECK(has(text, "(line 7) did not take effect"));
     CHECK_FALSE(has(text, "✓ nothing acknowledged"));
   }
   const auto json = nlohmann::json::parse(run_json(of, played, virtual_run));

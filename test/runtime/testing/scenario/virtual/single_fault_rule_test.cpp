@@ -12,14 +12,14 @@ namespace cafmq::scenario::single_fault_rule_test {
 using indexes = std::vector<int>;
 
 /// The steps that a run leaves out. It must pass all checks.
-indexes left_out(const std::string& steps, const std::string& strict = "true") {
-  const auto read = read_story(
-    R"({"brokers": {"a": {"brokerRole": "SYNC_MASTER", "minInSyncReplicas": 2},
+indexes left_out(const std::string& steps, const std::string& strict = "true",
+                 const std::string& flush = "SYNC_FLUSH") {
+  const auto read = read_story(R"({"brokers": {"a": {"flushDiskType": ")" + flush + R"("},
     "b": {"slaveOf": "a"}, "c": {"slaveOf": "a"}}, "controllers": 1, "topics": {"orders": {}},
     "clients": {"shop": {"sends": "orders", "messages": 20, "every": "20ms"},
     "billing-1": {"consumes": "orders", "group": "billing"}}, "strict": )"
-      + strict + R"(, "steps": [)" + steps + "]}",
-    "f");
+                                 + strict + R"(, "steps": [)" + steps + "]}",
+                               "f");
   REQUIRE(to_lines(read.faults) == "");
   const auto played = play(read.what, *make_virtual_stage(1));
   REQUIRE_MESSAGE(played, cafmq::sentence(played ? caf::error{} : played.error()));
@@ -57,11 +57,15 @@ TEST_CASE("single fault rule: one replica at a time has a wrong clock") {
         == indexes{2});
 }
 
-TEST_CASE("single fault rule: all may be stopped, but not lose power") {
+TEST_CASE("single fault rule: all may be stopped, and may lose power if they sync") {
   CHECK(
     left_out(R"({"at": "1s", "stop": ["a", "b", "c"]}, {"at": "1s", "wipeDisk": "c"})").empty());
-  CHECK(left_out(R"({"at": "1s", "powerCut": ["a", "b"]})") == indexes{0});
-  CHECK(left_out(R"({"at": "1s", "stop": "b"}, {"at": "2s", "powerCut": "a"})") == indexes{1});
+  const std::string together = R"({"at": "1s", "powerCut": ["a", "b"]})";
+  CHECK(left_out(together).empty());
+  CHECK(left_out(together, "true", "ASYNC_FLUSH") == indexes{0});
+  CHECK(
+    left_out(R"({"at": "1s", "stop": "b"}, {"at": "2s", "powerCut": "a"})", "true", "ASYNC_FLUSH")
+    == indexes{1});
 }
 
 } // namespace cafmq::scenario::single_fault_rule_test

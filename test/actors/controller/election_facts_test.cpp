@@ -3,7 +3,7 @@
 
 #include "support/course_stage.hpp"
 
-namespace replica_voting_test {
+namespace election_facts_test {
 
 using namespace cafmq;
 using namespace cafmq::test::elections;
@@ -134,4 +134,4 @@ TEST_CASE_FIXTURE(quorum_stage, "D31 voting: a master that most name servers mis
   CHECK(elected == successor);
 }
 
-} // namespace replica_voting_test
+} // namespace election_facts_test

@@ -2,7 +2,7 @@
 
 #include "support/course_stage.hpp"
 
-namespace replica_takeover_test {
+namespace election_test {
 
 using namespace cafmq;
 using namespace cafmq::test::elections;
@@ -157,4 +157,78 @@ TEST_CASE("D24: every controller leader knows of a forced election, until the ne
   CHECK_FALSE(stage.course.directive_for(former, stage.now).may_discard);
 }
 
-} // namespace replica_takeover_test
+namespace {
+
+/// 1 and 2 have acknowledged up to 900 without 3. Then all stop, and the controllers lose their
+/// leader.
+void acknowledge_without_3(course_stage& stage) {
+  stage.begin_reign_of_1();
+  stage.set_in_sync({1, 2});
+  for (const std::int64_t id : {1, 2}) {
+    auto report = stage.replica(id, 900);
+    report.condition.stable = report.condition.tip;
+    stage.course.hear(report, stage.now);
+  }
+  const auto record = stage.course.due_record(name, stage.now);
+  REQUIRE(reign_register::was_done(stage.agreed.apply(write_command(*record))));
+  stage.course.begin(stage.now);
+}
+
+std::int64_t run_empty(course_stage& stage, const std::vector<std::int64_t>& ids) {
+  std::int64_t master = 0;
+  for (const auto end = stage.now + 60s; stage.now < end && master == 0; stage.now += 500ms) {
+    for (const auto id : ids) {
+      report_replica report = restarted(id, 0);
+      report.condition.replicas_min = 2;
+      stage.course.hear(report, stage.now);
+    }
+    master = stage.settle();
+  }
+  return master;
+}
+
+} // namespace
+
+TEST_CASE("D24: a replica on an older copy of its store waits for the one that has more") {
+  course_stage stage;
+  acknowledge_without_3(stage);
+  CHECK(run(stage, {restarted(2, 500), restarted(3, 400)}) == 0);
+  CHECK(asks_for(stage, "replica 1"));
+  CHECK(run(stage, {restarted(1, 900), restarted(2, 500), restarted(3, 400)}) == 1);
+  CHECK(stage.agreed.find(name)->doubtful_epoch == 0);
+}
+
+TEST_CASE("D24: a restarted replica with all that is known to be acknowledged leads, in doubt") {
+  course_stage stage;
+  acknowledge_without_3(stage);
+  CHECK(run(stage, {restarted(2, 900), restarted(3, 400)}) == 2);
+  CHECK(stage.agreed.find(name)->doubtful_epoch == stage.agreed.find(name)->reign.epoch);
+}
+
+TEST_CASE("D24: controllers with an older copy of their state elect the longest log") {
+  course_stage stage;
+  stage.begin_reign_of_1();
+  auto later = course_stage::member(2, 900, 5);
+  later.epoch = 5;
+  later.standing.is_master = true;
+  CHECK(run(stage, {course_stage::member(1, 100, 1), later}) == 2);
+  CHECK(stage.agreed.find(name)->reign.epoch == 6);
+}
+
+TEST_CASE(
+  "D24: by default, new controllers start no empty history while a replica may be missing") {
+  course_stage stage{false, 0};
+  stage.course.set_controllers({3, 0});
+  CHECK(run_empty(stage, {2}) == 0);
+  CHECK(asks_for(stage, "needs 2 replicas"));
+  CHECK(run_empty(stage, {2, 3}) == 0);
+  CHECK(asks_for(stage, "replica 1 may have messages"));
+  course_stage pair{false, 0};
+  pair.course.set_controllers({3, 1});
+  CHECK(run_empty(pair, {1, 2}) == 0);
+  CHECK(asks_for(pair, "a controller that does not respond"));
+  pair.course.set_controllers({3, 0});
+  CHECK(run_empty(pair, {1, 2}) == 1);
+}
+
+} // namespace election_test

@@ -1,0 +1,214 @@
+#include "actors/broker/store/writer/log_appender_actor.hpp"
+
+#include <utility>
+
+#include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/latest_values.hpp"
+#include "actors/broker/store/log_home.hpp"
+#include "actors/broker/store/tier/catalog_records.hpp"
+#include "actors/rules/send_deadline.hpp"
+#include "actors/support/log.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/metadata_log.hpp"
+
+namespace cafmq::writing {
+
+/// Everything that the mailbox holds becomes one burst: the reminder that ends it is queued
+/// behind.
+void log_appender::open_burst() {
+  if (std::exchange(burst_open_, true)) return;
+  log_.self->send(log_.self, commit_burst{});
+}
+
+/// Why a batch that no earlier attempt has stored is refused.
+caf::error log_appender::check_new(const local_send& batch) const {
+  const auto& acks = log_.acknowledger;
+  if (const auto why = acks.replica_shortage(); why && !batch.was_accepted)
+    return make_error(errc::service_not_available, "the broker is not accepting messages: " + *why);
+  // Its sender keeps the message and tries again, so each attempt would leave a duplicate.
+  if (batch.needs_replicas && !acks.copies().can_acknowledge()
+      && !planted(bug::confirm_unreplicated))
+    return make_error(errc::service_not_available,
+                      "the broker is not accepting retries, dead letters, recalls or moves: "
+                        + acks.replica_shortage().value_or("no slave is in sync; start one"));
+  if (store().end() - acks.durable_end() > log_.config.send_bytes_in_flight_max)
+    return make_error(errc::system_busy, "more than sendBytesInFlightMax bytes wait for the disk");
+  return {};
+}
+
+caf::result<send_receipt> log_appender::take(const local_send& batch) {
+  log_.follow_settings();
+  if (!log_.role.may_store()) return log_.role.not_master();
+  if (auto late = check_deadline(batch, now(), log_.parts.send_timeout)) return late;
+  if (log_.deleter.is_deleting(batch.topic.value))
+    return make_error(errc::service_not_available,
+                      "topic " + batch.topic.value + " is being deleted");
+  if (batch.is_key_copy) {
+    close_burst(); // a newer value may be in it
+    const auto rest = without_outdated_copies(*store().contents(), batch);
+    if (!rest) return rest.error();
+    return rest->batch.count > 0 ? take(rest->batch)
+                                 : confirm({rest->receipt, 0, store().end()}, batch);
+  }
+  std::optional<earlier_send> earlier;
+  if (batch.repeated) {
+    close_burst(); // an earlier attempt may be in it
+    earlier = store().find_earlier(batch);
+    if (earlier && earlier->stored_bytes == batch.drafts.size()) return confirm(*earlier, batch);
+  }
+  if (auto refused = earlier ? caf::error{} : check_new(batch)) return refused;
+  // What a crash has left of a batch is completed, so that nothing of it is stored twice.
+  auto receipt =
+    store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, log_.record_time());
+  if (!receipt) {
+    if (batch.was_accepted && code_of(receipt.error()) == errc::message_illegal)
+      log_.reporter.drop({{store_alert::undeliverable, batch.count, sentence(receipt.error())}});
+    append_failed(receipt.error());
+    return receipt.error();
+  }
+  if (earlier) *receipt = earlier->receipt;
+  if (batch.was_accepted) log_.role.note_delivery(receipt->first_position);
+  auto promise = log_.self->make_response_promise<send_receipt>();
+  sends_.push_back(
+    {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken, batch.needs_replicas});
+  note(batch);
+  open_burst();
+  return promise;
+}
+
+/// Answers a send that an earlier attempt has stored. It stays stored, whatever happens now.
+caf::result<send_receipt> log_appender::confirm(const earlier_send& earlier,
+                                                const local_send& batch) {
+  auto promise = log_.self->make_response_promise<send_receipt>();
+  log_.acknowledger.add(
+    {promise, earlier.receipt, earlier.end, batch.wait_store, batch.taken, batch.needs_replicas});
+  return promise;
+}
+
+void log_appender::take_unanswered(const local_send& batch) {
+  log_.follow_settings();
+  if (!log_.role.may_store() || log_.deleter.is_deleting(batch.topic.value)) return;
+  if (auto receipt = store().append(batch, log_.record_time()); !receipt) {
+    append_failed(receipt.error());
+    // While the store refuses, one line says so for all.
+    if (!log_.reporter.is_refusing()) log::warn("oneway-dropped", sentence(receipt.error()));
+    return;
+  }
+  note(batch);
+  open_burst();
+}
+
+/// What there is to do for a batch once its burst is written.
+void log_appender::note(const local_send& batch) {
+  charges_.push_back(batch.charge);
+  if (!log_.parts.counters) return;
+  if (!meter_ || metered_topic_ != batch.topic) {
+    metered_topic_ = batch.topic;
+    meter_ = log_.parts.counters->topics.of(batch.topic);
+  }
+  if (runs_.empty() || runs_.back().meter != meter_ || runs_.back().type != batch.type)
+    runs_.push_back({meter_, batch.type});
+  runs_.back().sizes.count(batch.drafts.span());
+}
+
+void log_appender::count_stored() {
+  const auto stored_at = now();
+  for (const auto& [topic, type, sizes] : runs_) {
+    topic->count_in(type, sizes, stored_at);
+    log_.parts.counters->messages_in += sizes.messages();
+    log_.parts.counters->bytes_in += sizes.bytes;
+  }
+}
+
+/// A failed write has undone the whole burst; a message that breaks a limit has done nothing.
+void log_appender::append_failed(const caf::error& why) {
+  if (!store().has_burst()) refuse_waiting(why);
+}
+
+void log_appender::close_burst() {
+  burst_open_ = false;
+  if (!store().has_burst() && sends_.empty()) return clear_burst();
+  if (auto committed = store().commit(); !committed) return refuse_waiting(committed.error());
+  // First, since a copy must not be older than its acknowledgement.
+  const auto advanced = store().publish(log_.parts.clock());
+  count_stored(); // before the responses: a sender may ask for the count at once
+  auto& acks = log_.acknowledger;
+  for (auto& send : sends_)
+    acks.add(std::move(send));
+  clear_burst();
+  if (acks.copies().size() == 1 && log_.parts.home != nullptr) log_.parts.home->expect_replica();
+  tell_advanced(advanced);
+  acks.advance();
+  if (store().is_disk_filling()) log_.retention.clean();
+  log_.reporter.tell_change();
+  log_.syncer.flush_if_large();
+}
+
+void log_appender::refuse_waiting(const caf::error& why) {
+  if (!sends_.empty())
+    log::error("sends-refused", sends_.size(), " waiting sends are refused: ", sentence(why));
+  for (auto& send : sends_)
+    send.promise.deliver(why);
+  clear_burst();
+  log_.reporter.tell_change();
+}
+
+void log_appender::clear_burst() {
+  sends_.clear();
+  charges_.clear();
+  runs_.clear();
+}
+
+queue_offset log_appender::metadata_end() const {
+  static const local_queue queue{{std::string{metadata_topic}}, {0}};
+  return store().view()->max(queue);
+}
+
+/// They join the open burst and close it. A change is confirmed later, by `confirm_log`.
+caf::result<metadata_saved> log_appender::append_records(const append_metadata& records) {
+  log_.follow_settings();
+  auto& role = log_.role;
+  if (!role.has_led() || !role.may_store() || metadata_end() != records.first)
+    return role.not_master();
+  const auto time = log_.record_time();
+  // Without elections that rely on the log, the metadata files keep the grants.
+  const bool is_urgent = records.has_grants && log_.acknowledger.rule() == copy_rule::all_copies;
+  if (is_urgent) role.set_lacks_grants(true);
+  const auto add = [&](const local_send& batch) {
+    return is_urgent ? store().append_to_full_disk(batch, time) : store().append(batch, time);
+  };
+  for (const auto& body : records.bodies)
+    if (const auto receipt = add(metadata_batch({0}, body, time)); !receipt) {
+      append_failed(receipt.error());
+      close_burst(); // an unfinished change counts for nothing
+      return receipt.error();
+    }
+  close_burst();
+  if (metadata_end() != records.first + std::ssize(records.bodies))
+    return make_error(errc::service_not_available, store().refusal().value_or("the write failed"));
+  role.set_lacks_grants(false);
+  return metadata_saved{};
+}
+
+void log_appender::watch(const local_queue& queue) {
+  auto watcher = caf::actor_cast<message_queue_handle>(log_.self->current_sender());
+  if (!watcher) return;
+  watchers_[queue] = watcher;
+  // What was published since the watcher looked last is no news to anybody else.
+  log_.self->send(watcher, queue_advanced{store().view()->max(queue)});
+}
+
+void log_appender::tell_advanced(const std::vector<advanced_queue>& advanced) {
+  for (const auto& one : advanced)
+    if (auto watcher = watchers_.find(one.queue); watcher != watchers_.end())
+      log_.self->send(watcher->second, queue_advanced{one.max});
+}
+
+void log_appender::forget_topic(const topic_name& topic) {
+  watchers_.erase(watchers_.lower_bound(local_queue{topic, {0}}),
+                  watchers_.upper_bound(local_queue{topic, {INT32_MAX}}));
+  if (log_.parts.counters) log_.parts.counters->topics.forget(topic);
+  meter_.reset();
+}
+
+} // namespace cafmq::writing
