@@ -35,7 +35,8 @@ def cafmq(*words, code=0, env=None):
 @pytest.fixture
 def cluster():
     with OneBrokerName(environment=bare_environment(), seconds=LIMIT_SECONDS) as result:
-        result.name_server = result.start("names", {"namesrv": {"listenPort": free_port(), "bindAddress": LOOPBACK}})
+        result.name_server = result.start("names", {"node": {"inMemory": True},  # a restart makes it forget the replicas
+                                                    "namesrv": {"listenPort": free_port(), "bindAddress": LOOPBACK}})
         yield result
 
 
@@ -294,9 +295,7 @@ def test_unknown_slave(cluster):
 @pytest.mark.parametrize("wipes_controller", [False, True], ids=["same-controller", "new-controller"])
 def test_elected_roles(cluster, wipes_controller):
     cluster.start_controller()
-    first = cluster.broker(1, brokerRole="SYNC_MASTER")
-    cluster.wait_for_master()
-    second = cluster.broker(2, brokerRole="SYNC_MASTER")
+    first, second = cluster.broker(1), cluster.broker(2)
     sent = restore_old_copy(cluster, first, first, [cluster.controller, first, second])
     if wipes_controller:
         cluster.controller.wipe()
@@ -309,11 +308,11 @@ def test_elected_roles(cluster, wipes_controller):
 
 
 def test_all_disks_lost(cluster):
-    """The empty replica starts first, and is elected."""
+    """The empty replica starts first, and is elected, because it is a quorum by itself."""
     cluster.start_controller()
-    first = cluster.broker(1, brokerRole="SYNC_MASTER")
+    first = cluster.broker(1, minInSyncReplicas=1)
     cluster.wait_for_master()
-    second = cluster.broker(2, brokerRole="SYNC_MASTER")
+    second = cluster.broker(2, minInSyncReplicas=1)
     cluster.wait_for_slave()
     cluster.ask("topic", "create", "orders")
     sent = cluster.produce(10)

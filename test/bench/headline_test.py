@@ -34,4 +34,4 @@ def test_the_table_marks_a_side_that_was_not_warm():
 def test_the_manual_gets_about_fifteen_rows():
     groups = runpy.run_path(str(pathlib.Path(ROOT) / "bench/deployed"))["GROUPS"]
     rows = [{"group": group, "name": one.name} for group, cases in groups.items() for one in cases]
-    assert len(performance_page.manual_rows(rows)) == 14
+    assert len(performance_page.manual_rows(rows)) == 16

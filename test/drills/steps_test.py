@@ -20,7 +20,7 @@ CASES = {
     "stores": (["--tier", "/nonexistent/tier"], {"lasts": "12s", "steps": [
         {"at": "1s", "stop": "broker-a-3", "for": "2s"},
         {"at": "2s", "backUp": "broker-a-3"},
-        {"at": "2s", "configure": "broker-a-3", "settings": {"flushDiskType": "SYNC_FLUSH"}},
+        {"at": "2s", "configure": "broker-a-3", "settings": {"flushDiskType": "ASYNC_FLUSH"}},
         {"at": "5s", "kill": "broker-a-3", "for": "1s"},
         {"at": "5s", "restore": "broker-a-3"},
         {"at": "9s", "kill": "broker-a-3"},

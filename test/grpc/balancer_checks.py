@@ -63,8 +63,9 @@ def features(balancer: Balancer) -> str:
 
 
 def add_broker(cluster: Cluster, name: str) -> None:
+    """A pair that goes on with one replica, because a message group cannot move to another broker name."""
     start_shipped(cluster, f"{name}-1", f"{name}-2", aclEnable=True, plainAclFile="users.yml", transactionTimeOut=1000,
-                  transactionCheckInterval=1000)
+                  transactionCheckInterval=1000, minInSyncReplicas=1)
 
 
 @contextlib.contextmanager

@@ -128,7 +128,7 @@ def verified_tls() -> str:
             call(PROGRAM, "security", "init", cluster.folder / keys, "--node", "cafmq")
         files = {"tlsServerCertPath": "own/security/nodes/cafmq.pem", "tlsServerKeyPath": "own/security/nodes/cafmq.key"}
         cluster.start("node", {"node": {"tlsServerMode": "ENFORCING", **files}, "namesrv": {"listenPort": 0},
-                               "broker": {"listenPort": free_port()}})
+                               "broker": {"listenPort": free_port()}, "store": {"storePathRootDir": "store"}})
         cluster.cafmq("topic", "create", "orders")
         cluster.address = cluster.address.replace("127.0.0.1", "localhost")
         result = ""
@@ -203,10 +203,10 @@ def balanced() -> str:
 NAME_SERVERS = ("name-server-1", "name-server-2", "name-server-3")
 
 
-def start_shipped(cluster: Cluster, *names: str, **broker_settings: Any) -> None:
-    """Nodes of config/defaults/auto-failover."""
+def start_shipped(cluster: Cluster, *names: str, sample: str = "auto-failover", **broker_settings: Any) -> None:
+    """Nodes of a folder in config/defaults."""
     for name in names:
-        settings = cluster.shipped_settings(f"auto-failover/{name}")
+        settings = cluster.shipped_settings(f"{sample}/{name}")
         settings.get("broker", {}).update(broker_settings)
         cluster.start(name, settings)
 
@@ -214,16 +214,16 @@ def start_shipped(cluster: Cluster, *names: str, **broker_settings: Any) -> None
 def failover(command: list[str]) -> str:
     """Pauses are reported, not judged."""
     with Cluster() as cluster:
-        start_shipped(cluster, *NAME_SERVERS, "broker-a-1", "broker-a-2")
-        cluster.await_master(2)
+        start_shipped(cluster, *NAME_SERVERS, "broker-a-1", "broker-a-2", "broker-a-3", sample="three-replicas")
+        cluster.await_master(3)
         cluster.cafmq("topic", "create", "orders")
         traffic = Traffic(cluster, command)
         result = ""
         for event in ("promote", "kill", "freeze"):
-            master = cluster.await_master(2)
+            master = cluster.await_master(3)
             name = f"broker-a-{master}"
             if event == "promote":
-                cluster.cafmq("cluster", "promote", "broker-a", str(3 - master))
+                cluster.cafmq("cluster", "promote", "broker-a", str(master % 3 + 1))
             elif event == "kill":
                 cluster.nodes[name].kill()
             else:

@@ -28,7 +28,7 @@ class ControlledCluster(LoopbackCluster):
         store = {"mappedFileSizeCommitLog": 1 << 24, "maxHashSlotNum": 5000, "maxIndexNum": 20000, "cleanResourceInterval": 500,
                  "messageDelayLevel": "1s 1s 2s 2s"}
         self.brokers[name] = {number: self.add_replica(
-            f"{name}-{number}", store, brokerName=name, brokerId=number, brokerRole="SYNC_MASTER", controllerAddr=list(self.controllers),
+            f"{name}-{number}", store, brokerName=name, brokerId=number, minInSyncReplicas=1, controllerAddr=list(self.controllers),
             flushConsumerOffsetInterval=500).start() for number in (1, 2)}
         self.replicas(name)
 

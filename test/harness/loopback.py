@@ -13,7 +13,8 @@ class LoopbackCluster(Cluster):
         """Commands, and brokers that are added later, get the addresses of all name servers."""
         port = free_port()
         self.address = ";".join(filter(None, [self.address, f"{LOOPBACK}:{port}"]))
-        return self.add(name, {"namesrv": {"listenPort": port, "bindAddress": LOOPBACK, **settings}})
+        return self.add(name, {"namesrv": {"listenPort": port, "bindAddress": LOOPBACK,
+                                           "kvConfigPath": str(self.folder / name / "kvConfig.json"), **settings}})
 
     def add_controller(self, name: str, address: str, number: int, **settings: object) -> Node:
         return self.add(name, {"controller": {"listenPort": int(address.split(":")[1]), "bindAddress": LOOPBACK, "controllerId": number,

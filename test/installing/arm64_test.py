@@ -71,7 +71,8 @@ def test_a_seed_gives_the_same_history(arm64, name):
     assert int(result["trace"]) != 0  # a hash of the actor and the time of each step
 
 
-@pytest.mark.parametrize("family", ["short", "long", "strict", "crossings", "liveness", "grpc", "lanes", "sites", "truncations"])
+@pytest.mark.parametrize("family", ["short", "long", "strict", "crossings", "liveness", "grpc", "lanes", "sites", "truncations",
+                                    "durability"])
 def test_a_seed_generates_the_same_scenario(arm64, family):
     result = same_result(arm64, "explore", "--family", family, "--from", 1, "--seeds", 2, "--workers", 1, "--no-shrink")
     assert result["checkInputs"]

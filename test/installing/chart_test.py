@@ -43,12 +43,12 @@ class Chart(unittest.TestCase):
         self.assertEqual((chart["version"], chart["appVersion"]), (version, version))
 
     def test_each_broker_name_gets_its_replicas_and_storage(self) -> None:
-        objects = render("brokers.names={east,west}", "brokers.replicas=3", "brokers.storage.size=1Ti", "brokers.storage.className=fast")
+        objects = render("brokers.names={east,west}", "brokers.replicas=5", "brokers.storage.size=1Ti", "brokers.storage.className=fast")
         self.assertNotIn("StatefulSet/cafmq-broker-a", objects)
         for name in ("east", "west"):
             spec = objects[f"StatefulSet/cafmq-{name}"]["spec"]
             claim = spec["volumeClaimTemplates"][0]["spec"]
-            self.assertEqual((spec["replicas"], claim["storageClassName"], claim["resources"]["requests"]["storage"]), (3, "fast", "1Ti"))
+            self.assertEqual((spec["replicas"], claim["storageClassName"], claim["resources"]["requests"]["storage"]), (5, "fast", "1Ti"))
             self.assertIn(f"broker.brokerName={name} ", pod(objects, name)["spec"]["containers"][0]["args"][0])
             self.assertIn(f"PodDisruptionBudget/cafmq-{name}", objects)
 
@@ -93,9 +93,7 @@ class Chart(unittest.TestCase):
 
     def test_the_values_for_production_give_the_recommended_cluster(self) -> None:
         objects = render(f"--values={CHART}/values-production.yaml")
-        broker = configuration(objects, "broker")["broker"]
-        self.assertEqual((broker["brokerRole"], broker["minInSyncReplicas"], broker["autoCreateTopicEnable"]), ("SYNC_MASTER", 2, False))
-        self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], 3)
+        self.assertFalse(configuration(objects, "broker")["broker"]["autoCreateTopicEnable"])
         self.assertTrue(configuration(objects, "name-server")["controller"]["balanceMasters"])
         container = pod(objects, "broker-a")["spec"]["containers"][0]
         self.assertIn(" --set broker.machineName=$NODE_NAME", container["args"][0])
@@ -108,7 +106,35 @@ class Chart(unittest.TestCase):
                              [{"topologyKey": "kubernetes.io/hostname", "labelSelector": own}])
             self.assertIn({"topologyKey": "topology.kubernetes.io/zone", "labelSelector": own},
                           [one["podAffinityTerm"] for one in rules["preferredDuringSchedulingIgnoredDuringExecution"]])
-        self.assertIn("at least minInSyncReplicas", template(f"--values={CHART}/values-production.yaml", "brokers.replicas=1").stderr)
+
+    def test_neither_the_defaults_nor_the_values_for_production_weaken_an_acknowledgement(self) -> None:
+        for objects in (render(), render(f"--values={CHART}/values-production.yaml")):
+            settings = configuration(objects, "broker")
+            self.assertEqual(objects["StatefulSet/cafmq-broker-a"]["spec"]["replicas"], 3)
+            self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], 3)
+            self.assertEqual(settings["broker"]["brokerRole"], "SYNC_MASTER")
+            self.assertNotIn("minInSyncReplicas", settings["broker"])
+            self.assertNotIn("flushDiskType", settings["store"])
+
+    def test_too_few_replicas_for_a_send_are_refused(self) -> None:
+        needed = "brokers.settings.broker.minInSyncReplicas"
+        for values, problem in ((["brokers.replicas=1"], f"{needed}=1"), (["brokers.replicas=1", f"{needed}=0"], f"{needed}=1"),
+                                ([f"{needed}=4"], "at least minInSyncReplicas, which is 4")):
+            with self.subTest(values):
+                self.assertIn(problem, template(*values).stderr)
+        for replicas, values in ((1, [f"{needed}=1"]), (1, ["brokers.settings.broker.brokerRole=ASYNC_MASTER"]), (2, []),
+                                 (3, [f"{needed}=3"]), (5, [])):
+            objects = render(f"brokers.replicas={replicas}", *values)
+            self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], replicas)
+
+    def test_a_value_that_the_user_wrote_stands(self) -> None:
+        broker, store = {"brokerRole": "ASYNC_MASTER", "minInSyncReplicas": 1}, {"flushDiskType": "ASYNC_FLUSH"}
+        for initial in (0, 1):
+            objects = render(f"--set-json=brokers.settings={json.dumps({'broker': broker, 'store': store})}",
+                             f"nameServers.settings.controller.initialReplicas={initial}")
+            self.assertLessEqual(broker.items(), configuration(objects, "broker")["broker"].items())
+            self.assertLessEqual(store.items(), configuration(objects, "broker")["store"].items())
+            self.assertEqual(configuration(objects, "name-server")["controller"]["initialReplicas"], initial)
 
     def test_brokers_and_backups_get_what_a_bucket_needs(self) -> None:
         extra = {"env": [{"name": "AWS_REGION", "value": "a: #b"}], "envFrom": [{"secretRef": {"name": "keys"}}],

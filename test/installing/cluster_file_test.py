@@ -62,7 +62,7 @@ def test_edits_survive_in_the_operator_folder(folder, has_cluster_file):
             shutil.rmtree(originals)
     folder.edit([A, B, C], "store", fileReservedTime=720, storePathRootDir="/data/a")
     folder.edit([A, B, C], "broker", initAuthenticationUser=None)
-    folder.edit([B], "store", flushDiskType="SYNC_FLUSH")
+    folder.edit([B], "store", flushDiskType="ASYNC_FLUSH")
     edited = folder.nodes()
     assert "Changed settings" not in folder.init()
     for host in (A, B, C):

@@ -4,6 +4,7 @@ The mark `cures` lists a test's states, and a part of each of its rows of that p
 
 import contextlib
 import itertools
+import json
 import re
 import shutil
 import signal
@@ -408,6 +409,25 @@ def test_an_unreadable_file(site, pattern):
         file.write_text("garbage")
         assert file.name in site.failed_start(host)
         file.unlink()
+
+
+@pytest.mark.parametrize("remedy", ["deletion", "no-checksum"])
+@cures("A file does not match its checksum")
+def test_a_file_that_fails_its_checksum(site, remedy):
+    site.topic(remedy, 1)
+    with stopped_slave(site) as host:
+        file = site.store(host) / "config/topics.json"
+        intact = file.read_text()
+        file.write_text(intact.replace(f'"{remedy}"', '"garbage"'))
+        said = site.failed_start(host)
+        assert file.name in said and "checksum" in said
+        if remedy == "deletion":
+            file.unlink()
+        else:  # the replicas must still agree, so this edit changes only the layout
+            file.write_text(json.dumps({key: value for key, value in json.loads(intact).items() if key != "logCheckpoint"}))
+    with stopped_slave(site) as host:
+        topics = (site.store(host) / "config/topics.json").read_text()
+        assert f'"{remedy}"' in topics and "garbage" not in topics
 
 
 @cures("An unfinished restore")

@@ -26,7 +26,7 @@ def site():
 
 def launch(site, **keys):
     site.describe(**keys)
-    site.install(*THREE)
+    site.install(*THREE, *keys.get("standbyHosts", []))
     master = site.await_master(3)
     site.run("topic create orders")
     return master
@@ -130,7 +130,6 @@ def test_a_broker_name_comes_and_goes(site):
 
 def test_a_standby_is_changed_and_removed(site):
     launch(site, standbyHosts=STANDBY)
-    site.install(*STANDBY)
     site.describe(overrides=LONGER)
     before = site.processes()
     site.install("mq4")

@@ -230,8 +230,8 @@ def upgrade(site: LoadedSite) -> None:
 
 def change_a_setting(site: LoadedSite) -> None:
     with site.no_failed_send():
-        assert "new master" in site.roll_out(overrides={"*/broker-a": {"store": {"flushDiskType": "SYNC_FLUSH"}}})
-    assert site.values("flushDiskType") == ["SYNC_FLUSH"] * 3
+        assert "new master" in site.roll_out(overrides={"*/broker-a": {"store": {"deleteWhen": "05"}}})
+    assert site.values("deleteWhen") == ["05"] * 3
 
 
 def try_bad_settings(site: LoadedSite) -> None:

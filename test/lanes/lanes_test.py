@@ -44,8 +44,8 @@ def step(clients, name, in_lane, command=""):
 def test_canary_release():
     with Cluster() as cluster:
         commands = compile_clients(cluster.folder)
-        start_shipped(cluster, *NAME_SERVERS, "broker-a-1", "broker-a-2")
-        master = cluster.await_master(2)
+        start_shipped(cluster, *NAME_SERVERS, "broker-a-1", "broker-a-2", "broker-a-3", sample="three-replicas")
+        master = cluster.await_master(3)
         clients = [start(cluster, commands, kind) for kind in KINDS]
         is_ok = step(clients, "5 %", range(2, 21))
         for kind in KINDS:

@@ -3,6 +3,8 @@
 import json
 import urllib.request
 
+from harness.cluster import SMALL_STORE
+
 ANY_PORT = {"listenPort": 0}
 
 
@@ -13,7 +15,8 @@ def fetch(node, path):
 
 
 def test_a_send_timeout_in_seconds_is_noticed(cluster):
-    node = cluster.start("node", {"node": {"sendTimeoutMs": 1}, "namesrv": ANY_PORT, "broker": ANY_PORT, "console": ANY_PORT})
+    node = cluster.start("node", {"node": {"sendTimeoutMs": 1}, "namesrv": ANY_PORT, "broker": ANY_PORT, "console": ANY_PORT,
+                                  "store": SMALL_STORE})
     assert "sendTimeoutMs is only 1 ms" in cluster.cafmq("doctor --node", node.file, code=None)
 
     def gauge():
@@ -26,8 +29,9 @@ def test_a_send_timeout_in_seconds_is_noticed(cluster):
 
 
 def test_a_search_names_a_missing_broker(cluster):
-    node = cluster.start("node", {"namesrv": ANY_PORT, "broker": ANY_PORT, "console": ANY_PORT})
-    other = cluster.start("other", {"broker": ANY_PORT | {"brokerName": "broker-b", "namesrvAddr": cluster.address}})
+    node = cluster.start("node", {"namesrv": ANY_PORT, "broker": ANY_PORT, "console": ANY_PORT, "store": SMALL_STORE})
+    other = cluster.start("other", {"broker": ANY_PORT | {"brokerName": "broker-b", "namesrvAddr": cluster.address},
+                                    "store": SMALL_STORE | {"storePathRootDir": "other"}})
     cluster.run("topic create orders")
 
     def missing():

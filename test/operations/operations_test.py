@@ -270,8 +270,7 @@ def back_up(cluster, load):
 
 def restore(cluster, load, backup):
     replicas = list(cluster.brokers["broker-b"].values())
-    cluster.name_server.kill()
-    for node in (*replicas, *cluster.controllers.values()):
+    for node in (cluster.name_server, *replicas, *cluster.controllers.values()):
         node.wipe()
     backup_command(cluster, "restore", "--config", replicas[0].file)
     cluster.name_server.start()

@@ -3,6 +3,7 @@
 import shutil
 from http.client import HTTPConnection
 
+from harness.cluster import SMALL_STORE
 from harness.controlled import ControlledCluster
 from harness.ports import LOOPBACK, free_port
 from harness.waiting import wait_for
@@ -27,7 +28,7 @@ def test_it_is_not_ready_if_it_starts_while_all_other_nodes_are_silent(cluster):
         "namesrv": {"listenPort": ports[i], "kvConfigPath": str(cluster.folder / f"kv-{i}")},
         "console": {"listenPort": consoles[i]}}) for i in range(3))
     assert readiness(consoles[0]) == 200  # a new cluster
-    others.append(cluster.start("broker", {"broker": {"listenPort": free_port(), "namesrvAddr": addresses}}))
+    others.append(cluster.start("broker", {"broker": {"listenPort": free_port(), "namesrvAddr": addresses}, "store": SMALL_STORE}))
     await_text(cluster.folder / "kv-0.site", *addresses)
     first.kill()
     for node in others:
@@ -42,17 +43,16 @@ def test_it_is_not_ready_if_it_starts_while_all_other_nodes_are_silent(cluster):
 def test_it_refuses_an_empty_master_that_wiped_controllers_elect():
     with ControlledCluster() as cluster:
         cluster.boot()
-        cluster.name_server.stop()
-        cluster.name_server.edit("namesrv", kvConfigPath=str(cluster.folder / "kv"))
-        cluster.name_server.start()
         cluster.add_broker("broker-a")
         cluster.cafmq("topic create orders")
         cluster.cafmq("produce orders", text="two chairs\n")
         full, empty = cluster.replicas("broker-a")
-        await_text(cluster.folder / "kv.site", cluster.master_status("broker-a")["address"])
+        await_text(cluster.name_server.store / "kvConfig.json.site", cluster.master_status("broker-a")["address"])
         for node in (cluster.name_server, *cluster.controllers.values(), full, empty):
             node.kill()
         cluster.name_server.start()
+        for controller in cluster.controllers.values():
+            controller.edit("controller", initialReplicas=1)  # or else they wait for the replica with the messages
         for node in (*cluster.controllers.values(), empty):
             shutil.rmtree(cluster.folder / node.name)
             node.start()

@@ -21,7 +21,9 @@ ACCOUNTS = f"accounts:\n  - {{accessKey: {USER[0]}, secretKey: {USER[1]}, defaul
 
 
 class TwoPairs(Cluster):
-    """config/defaults/auto-failover with users, run by `cafmq cluster start`."""
+    """config/defaults/auto-failover with users, run by `cafmq cluster start`.
+
+    A pair goes on with one replica, because the client sends to fixed queues, and no send may fail."""
 
     def __init__(self, case: "Case") -> None:
         super().__init__()
@@ -34,7 +36,7 @@ class TwoPairs(Cluster):
             if "broker" in config:
                 config["node"] |= {"tlsServerMode": "ENFORCING"} if case.requires_tls else {}
                 config["broker"] |= {"aclEnable": True, "plainAclFile": str(self.folder / "users.yml"), "transactionTimeOut": 1000,
-                                     "transactionCheckInterval": 1000}
+                                     "transactionCheckInterval": 1000, "minInSyncReplicas": 1}
             self.add(file.stem, config)
         self.proxy_ports = [self.ports[port] for port in (8080, 8082, 8083)]
         self.address = ";".join(f"127.0.0.1:{self.ports[port]}" for port in (9876, 9877, 9878))

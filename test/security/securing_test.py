@@ -44,7 +44,8 @@ class FiveMachines(Cluster):
                            "controllerStorePath": name}}) for number, (name, address) in enumerate(NAME_SERVERS.items(), 1)]
         self.brokers = {number: self._add_machine(name, address, {
             "broker": {"brokerName": "broker-a", "brokerId": number, "brokerRole": "SYNC_MASTER", "brokerIP1": address,
-                       "bindAddress": address, "namesrvAddr": NAMESRV_ADDR, "controllerAddr": controllers},
+                       "bindAddress": address, "namesrvAddr": NAMESRV_ADDR, "controllerAddr": controllers,
+                       "minInSyncReplicas": 1},  # the pair goes on while one replica is down
             "store": {"storePathRootDir": name, "mappedFileSizeCommitLog": 1 << 25, "maxHashSlotNum": 10_000,
                       "maxIndexNum": 100_000}}) for number, (name, address) in enumerate(BROKERS.items(), 1)}
 

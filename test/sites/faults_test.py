@@ -56,6 +56,8 @@ def test_no_fault_of_the_standby_fails_a_new_java_producer(java_options, private
 def test_empty_machines_wait_for_the_only_replica_with_messages(private_machines):
     with Sites(["broker-a"]) as cluster:
         cluster.boot()
+        for host in hosts("east"):  # west never runs
+            cluster.nodes[f"{host}-broker-a"].edit("broker", awaitOtherSite=False)
         cluster.start_site("east")
         cluster.await_active("east", learners=0)
         east = f"-n {name_servers('east')}"

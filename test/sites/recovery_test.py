@@ -15,7 +15,7 @@ from harness.waiting import wait_for
 class SmallSites(Cluster):
     """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
 
-    def boot(self, replicas=1, awaits=False, broker=None, **store):
+    def boot(self, replicas=1, broker=None, **store):
         ports = {site: free_port() for site in ("east", "west")}
         self.servers = {site: f"{LOOPBACK}:{port}" for site, port in ports.items()}
         self.address = ";".join(self.servers.values())
@@ -29,8 +29,7 @@ class SmallSites(Cluster):
                     "broker": {"brokerId": number, "brokerRole": "SYNC_MASTER", "minInSyncReplicas": min(2, count),
                                "listenPort": free_port(), "bindAddress": LOOPBACK, "brokerIP1": LOOPBACK, "autoCreateTopicEnable": False,
                                "namesrvAddr": self.servers[site], "controllerAddr": f"{LOOPBACK}:{controller}", "siteName": site,
-                               "asyncLearner": site == "west", "awaitOtherSite": awaits,
-                               "otherSiteNamesrvAddr": self.servers[other(site)]} | (broker or {})})
+                               "asyncLearner": site == "west", "otherSiteNamesrvAddr": self.servers[other(site)]} | (broker or {})})
         self.await_master(replicas)
         self.await_copy("west")
         self.cafmq("topic create orders --queues 2")
@@ -173,7 +172,7 @@ def test_topic_change_names_a_broker_whose_slave_stopped_after_its_master_failed
     sites.boot(replicas=3)
     number = sites.await_master(3)
     master, second, last = (sites.nodes[f"east-{(number + step) % 3 + 1}"] for step in (-1, 0, 1))
-    sites.add_broker_b("east", minInSyncReplicas=1)
+    sites.add_broker_b("east", minInSyncReplicas=1, awaitOtherSite=False)
     wait_for(lambda: "broker-b" in sites.cafmq("topic list orders"), "broker-b has the topic", interval=0.3)
     master.pause()
     second.kill()  # the last one cannot be elected alone
@@ -233,7 +232,7 @@ def test_wiped_site_begins_no_empty_cluster(sites):
 
 
 def test_wiped_site_that_was_cut_off_gives_way(sites):
-    sites.boot()
+    sites.boot(broker={"awaitOtherSite": False})
     sites.wipe("east")
     sites.force("west")
     sites.each("west", "stop")
@@ -247,8 +246,8 @@ def test_wiped_site_that_was_cut_off_gives_way(sites):
     assert sites.stored("orders") == ["apart", "copied"]
 
 
-def test_wiped_site_that_is_cut_off_can_wait_for_the_other(sites):
-    sites.boot(awaits=True)
+def test_wiped_site_that_is_cut_off_waits_for_the_other(sites):
+    sites.boot()
     sites.wipe("east")
     sites.force("west")
     sites.each("west", "stop")
@@ -264,7 +263,7 @@ def test_wiped_site_that_is_cut_off_can_wait_for_the_other(sites):
 
 
 def test_site_with_its_stores_does_not_wait_for_the_other(sites):
-    sites.boot(awaits=True)
+    sites.boot()
     sites.each("west", "stop")
     sites.each("east", "stop")
     sites.each("east", "start")
@@ -276,7 +275,7 @@ def test_site_with_its_stores_does_not_wait_for_the_other(sites):
 
 def test_planned_move_finds_a_broker_name_that_the_standby_does_not_know(sites):
     sites.boot()
-    sites.add_broker_b("east")
+    sites.add_broker_b("east", awaitOtherSite=False)
     wait_for(lambda: sum(one.get("duty") == "master" for one in sites.show()) == 2, "broker-b serves", interval=0.3)
     assert "nothing was changed, because broker-b" in sites.run("site promote west -n", sites.servers["west"], code=1).stderr
     sites.nodes["east-b"].stop()
@@ -298,7 +297,7 @@ def test_planned_move_notices_a_learner_that_has_just_frozen(sites):
 
 def test_forced_move_reports_a_broker_name_without_a_learner(sites):
     sites.boot()
-    sites.add_broker_b("east")
+    sites.add_broker_b("east", awaitOtherSite=False)
     wait_for(lambda: "broker-b" in sites.cafmq("site promote west --force --dry-run -n", sites.servers["west"], code=None),
              "west knows broker-b", interval=0.3)
     sites.each("east", "kill")

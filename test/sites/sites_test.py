@@ -106,7 +106,7 @@ def forced(cluster):
 
 
 def one_learner(cluster):
-    """Its certificate gives no rights, its absence is reported, and it can serve alone, with the users."""
+    """Its certificate gives no rights, its absence is reported, and it serves alone on request, with the users."""
     start(cluster, replicas=1)
     cluster.cafmq("topic create orders")
     host, keys = hosts("west")[0], cluster.folder / "nodes/operator/security"
@@ -122,7 +122,11 @@ def one_learner(cluster):
              "doctor reports the cut")
     cluster.kill("east")
     wait_for(lambda: "site promote west --force" in cluster.run("doctor", code=None).stdout, "doctor reports the lost site")
-    expect([one["minInSyncReplicas"] for one in cluster.promote("west", "--force")[1]] == [1, 1], "minInSyncReplicas is not lowered")
+    refused = cluster.run("site promote west --force", code=1)
+    expect("--lower-quorum" in refused.stdout + refused.stderr, refused)
+    cluster.run("produce orders", text="refused\n", code=1)
+    lowered = cluster.promote("west", "--force", "--lower-quorum")[1]
+    expect([one["minInSyncReplicas"] for one in lowered] == [1, 1], "minInSyncReplicas is not lowered")
     client = json.loads((keys / "admin.json").read_text())["client"] | {"accessKey": sites.USER, "secretKey": PASSWORD}
     (cluster.folder / "user.json").write_text(json.dumps({"client": client}))
     cluster.cafmq("produce orders --config user.json", text="new\n")

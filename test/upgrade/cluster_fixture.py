@@ -39,7 +39,7 @@ class Elections:
     def __init__(self, cluster: Cluster, seconds_after_writing: int) -> None:
         self.cluster = cluster
         cluster.environment = shifted_environment(seconds_after_writing)
-        self.addresses = add_name_server(cluster, "elections", balanceMasters=True)
+        self.addresses = add_name_server(cluster, "elections", balanceMasters=True, initialReplicas=1)  # replica 1 starts alone
         cluster.address = self.addresses[0]
         self.controller = cluster.nodes["elections"].start()
 
@@ -69,7 +69,7 @@ class TwoSites:
         self.name_servers = {site: addresses[site][0] for site in SITES}
         for site, other in SITES, SITES[::-1]:
             add_replica(cluster, site, addresses[site], TIERED_STORE, brokerId=1, siteName=site, asyncLearner=site == "west",
-                        otherSiteNamesrvAddr=self.name_servers[other])
+                        otherSiteNamesrvAddr=self.name_servers[other], minInSyncReplicas=1)
 
     def start(self, *sites: str) -> None:
         for site in sites:

@@ -93,7 +93,7 @@ def running(cluster, seconds_after_writing, **broker_settings):
         "namesrv": {"listenPort": 0},
         "controller": {"listenPort": port, "controllerPeers": controllers, "controllerStorePath": "controller"},
         "broker": {"listenPort": 0, "brokerId": 1, "brokerRole": "SYNC_MASTER", "controllerAddr": controllers, "aclEnable": True,
-                   "autoCreateTopicEnable": False, **broker_settings},
+                   "minInSyncReplicas": 1, "autoCreateTopicEnable": False, **broker_settings},
         "store": STORE_SETTINGS}
     cluster.environment = shifted_environment(seconds_after_writing)
     node = cluster.start("node", settings)

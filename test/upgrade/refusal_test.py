@@ -12,6 +12,7 @@ from installing.light_machines import THREE, Machines
 
 STEP = "docs/upgrading.md, section Upgrade from 1.x"
 STORE = {"mappedFileSizeCommitLog": 1 << 24, "maxHashSlotNum": 1_000, "maxIndexNum": 20_000}
+ELECTED = {"brokerRole": "SYNC_MASTER", "minInSyncReplicas": 1}  # a master goes on alone, in both releases
 pytestmark = pytest.mark.single_loop
 
 
@@ -53,7 +54,7 @@ def test_replica(cluster, stranger, has_controller):
     cluster.start("names", {"namesrv": {"listenPort": free_port()},
                             "controller": {"listenPort": port, "controllerPeers": [controller], "controllerStorePath": "controller"}})
     if has_controller:
-        master, slave = (add_replica(cluster, number, brokerRole="SYNC_MASTER", controllerAddr=[controller]) for number in (1, 2))
+        master, slave = (add_replica(cluster, number, controllerAddr=[controller], **ELECTED) for number in (1, 2))
     else:
         master, slave = add_replica(cluster, 0), add_replica(cluster, 1, brokerRole="SLAVE")
 
@@ -96,7 +97,7 @@ def test_name_server_with_controller(cluster, stranger):
         "listenPort": port, "controllerId": number, "controllerPeers": peers, "controllerStorePath": f"controller-{number}"}})
         for number, port in enumerate(ports, 1)]
     names = [one.ready["nameServer"] for one in servers]
-    add_replica(cluster, 1, brokerRole="SYNC_MASTER", controllerAddr=peers, namesrvAddr=names).start()
+    add_replica(cluster, 1, controllerAddr=peers, namesrvAddr=names, **ELECTED).start()
     cluster.await_master(1)
     cluster.run("topic create orders --queues 1")
     servers[2].stop()
