@@ -21,7 +21,7 @@ BATCHES_IN_FLIGHT = 4
 
 
 class Floor(Side):
-    name = "A minimal program"
+    name = "A minimal program, no sync"
 
     def __init__(self, work: str) -> None:
         super().__init__(work)

@@ -18,6 +18,7 @@ BROKER = "broker-a"
 START_SECONDS = 60
 CATCH_UP_SECONDS = 300
 CONTROLLERS = 3
+ASYNC_FLUSH = {"flushDiskType": "ASYNC_FLUSH"}  # for the section store; without it, brokers sync
 SLAVE = {"brokerRole": "SLAVE", "brokerId": 1}
 
 
@@ -69,15 +70,17 @@ class OurCluster:
     def _add_nodes(self, layout):
         self.cluster.add_name_server("name-server", **self.settings.get("namesrv", {}))
         if layout == stories.TWO_MASTERS:
-            self._add_broker("a")
-            self._add_broker("b", brokerName="broker-b")
+            self._add_broker("a", brokerRole="ASYNC_MASTER")
+            self._add_broker("b", brokerRole="ASYNC_MASTER", brokerName="broker-b")
         elif layout == stories.CONTROLLED:
             peers = [f"{ports.LOOPBACK}:{ports.free_port()}" for _ in range(CONTROLLERS)]
             for number, address in enumerate(peers, 1):
-                self.cluster.add_controller(f"controller-{number}", address, number, controllerPeers=peers)
+                self.cluster.add_controller(f"controller-{number}", address, number, controllerPeers=peers,
+                                            initialReplicas=len(self.controlled_nodes))
             for number, node in enumerate(self.controlled_nodes, 1):
+                # Two of three replicas; or one of two, so that the survivor of a failover accepts sends.
                 self._add_broker(node, brokerRole="SYNC_MASTER", brokerId=number, controllerAddr=peers,
-                                 **({"minInSyncReplicas": 2} if self._is_secured else {}))
+                                 minInSyncReplicas=len(self.controlled_nodes) - 1)
         else:
             self._add_broker("a", brokerRole="SYNC_MASTER" if layout == stories.COPIED else "ASYNC_MASTER")
             if layout != stories.ALONE:

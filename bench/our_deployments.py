@@ -11,7 +11,7 @@ from typing import Any
 import stories
 from lib import machine
 from lib.processes import BenchError
-from our_cluster import TOPIC, OurCluster
+from our_cluster import ASYNC_FLUSH, TOPIC, OurCluster
 from peers.replicated_peer import RUN_SECONDS, SIZE
 
 DELAYS = {"plain": (), "timer": ("--delay", "1d"), "level": ("--delay-level", "18")}
@@ -31,8 +31,9 @@ class OurDeployments(OurCluster):
     slow_to_warm = False
 
     def __init__(self, work: str | None, program: str, fetches: int | None) -> None:
-        super().__init__(work, program, settings={"broker": {} if fetches is None else {"haFetchesInFlight": fetches}})
-        self.name = "CafMQ (native client)"
+        super().__init__(work, program, settings={"broker": {} if fetches is None else {"haFetchesInFlight": fetches},
+                                                  "store": ASYNC_FLUSH})
+        self.name = "CafMQ (native client, both with ASYNC_FLUSH)"
 
     def measurements(self) -> dict[str, Callable[[bool], dict[str, Any]]]:
         found: dict[str, Callable[[bool], dict[str, Any]]] = {}

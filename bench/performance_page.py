@@ -7,7 +7,7 @@ from typing import Any
 DOCS = pathlib.Path(__file__).resolve().parent.parent / "docs"
 BEGIN, END = "<!-- bench/deployed --write -->\n", "<!-- end of its output -->\n"
 BAR_PIXELS, CHART_ROW_PIXELS = 380, 76
-GROUPS = ("apache", "nats", "kafka", "floor")
+GROUPS = ("apache", "apache-sync", "apache-grpc", "nats", "nats-sync", "kafka", "floor")
 DETAILS = ("pipelined: sent", "p99.9", "maximum")  # how the names of the rows end that the manual omits
 Row = dict[str, Any]
 
@@ -51,18 +51,18 @@ def with_table(page: str, rows: list[Row], method: str) -> str:
 
 def chart(rows: list[Row]) -> str:
     """Two bars for each row, on its own scale."""
-    title, height = "Messages per second: three replicas, TLS, a user, 1 KiB", 48 + CHART_ROW_PIXELS * len(rows)
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="720" height="{height}" viewBox="0 0 720 {height}" role="img" '
+    title, height = "Messages per second: three replicas, TLS, a user, 1 KiB; CafMQ syncs", 48 + CHART_ROW_PIXELS * len(rows)
+    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="790" height="{height}" viewBox="0 0 790 {height}" role="img" '
              'font-family="DejaVu Sans, Arial, sans-serif" font-size="13" fill="#1f2933">', f"<title>{title}</title>",
-             f'<rect width="720" height="{height}" fill="#fff"/>', f'<text x="16" y="28" font-size="16" font-weight="bold">{title}</text>']
+             f'<rect width="790" height="{height}" fill="#fff"/>', f'<text x="16" y="28" font-size="16" font-weight="bold">{title}</text>']
     for number, row in enumerate(rows):
         top = 60 + CHART_ROW_PIXELS * number
         parts.append(f'<text x="16" y="{top}" font-weight="bold">{html.escape(row["name"])}</text>')
         for y, name, value, colour in ((top + 22, "CafMQ", row["ours"], "#2563b0"), (top + 44, row["peerName"], row["peer"], "#9aa5b1")):
             width = round(BAR_PIXELS * value / max(row["ours"], row["peer"]))
             parts += [f'<text x="16" y="{y}">{html.escape(name)}</text>',
-                      f'<rect x="260" y="{y - 14}" width="{width}" height="18" fill="{colour}"/>',
-                      f'<text x="{266 + width}" y="{y}">{rounded(value)}</text>']
+                      f'<rect x="330" y="{y - 14}" width="{width}" height="18" fill="{colour}"/>',
+                      f'<text x="{336 + width}" y="{y}">{rounded(value)}</text>']
     return "\n  ".join(parts) + "\n</svg>\n"
 
 

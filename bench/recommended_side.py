@@ -5,6 +5,7 @@
 
 import os
 import pathlib
+import statistics
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -12,7 +13,7 @@ from typing import Any
 from unittest import mock
 
 import stories
-from harness.commands import run
+from harness.commands import run, whole_lines
 from lib.processes import BenchError
 from lib.threads import thread_seconds, wake_ups
 from our_cluster import TOPIC, OurCluster
@@ -35,6 +36,10 @@ SHARE_CLIENTS = 16
 MANY_QUEUES, MANY_GROUPS = 1000, 10
 BACKLOG_RUNS = 3  # pulls read as many messages as that many pipelined runs send
 IDLE_SECONDS = 10
+SLOW_SYNC_SECONDS = 3  # of each round
+SLOW_SYNC_RATE = 2_000
+SLOW_SYNC_LOADS = {"alone": ("send",), "senders": ("send", "--senders", SENDERS), "steady": ("latency", "--rate", SLOW_SYNC_RATE)}
+PRELOADED = pathlib.Path(__file__).resolve().parent / "peers"
 SMALL_SEGMENTS = {"mappedFileSizeCommitLog": STALL_SEGMENT_BYTES, "fileReservedTime": 0, "cleanResourceInterval": 5000,
                   "deleteWhen": ";".join(f"{hour:02}" for hour in range(24))}
 
@@ -71,6 +76,14 @@ class Recommended(Side):
         self.servers = list(self._ours.cluster.nodes.values())
         self._login = [] if self._is_operator else self._ours.client_options
 
+    def launch_with(self, source: str, *compiler: str, **variables: str) -> None:
+        """The servers get the library of this source preloaded, and clients do not."""
+        library = self.folder / "preloaded.so"
+        run(*compiler, "-shared", "-fPIC", PRELOADED / source, "-o", library)
+        with mock.patch.dict(os.environ, LD_PRELOAD=str(library), **variables):
+            Recommended.launch(self)
+        del self._ours.cluster.environment["LD_PRELOAD"]
+
     def warm_up(self, workload: str, quick: bool) -> None:
         if workload == "queues":
             self._ours.create_topic(f"{TOPIC}-queues", "--queues", str(MANY_QUEUES))
@@ -85,8 +98,8 @@ class Recommended(Side):
         if workload == "idle":
             return self._idle()
         count = message_count(workload, quick)
-        count = {"pulls": BACKLOG_RUNS * count, "groups": MANY_GROUPS * count // 3, "sends": count // 3, "queues": count // 3}.get(
-            workload, count)
+        count = {"pulls": BACKLOG_RUNS * count, "groups": MANY_GROUPS * count // 3, "sends": count // 3, "queues": count // 3,
+                 "single": count // 60}.get(workload, count)
         cpu = cpu_of(self.servers)
         if workload == "share":
             figure = self._share(count)
@@ -107,8 +120,8 @@ class Recommended(Side):
             words = ("latency", "--rate", rate, "--warmup", 1, *new_group())
         elif workload == "pipelined":
             words = ("send", "--mode", "pipelined")
-        elif workload in ("sends", "queues"):
-            words = ("send", "--senders", SENDERS)
+        elif workload in ("sends", "queues", "single"):
+            words = ("send", "--senders", 1 if workload == "single" else SENDERS)
         topic = f"{TOPIC}-queues" if workload == "queues" else TOPIC
         with freezing(self._ours.slave() if workload == "stalls" else None):
             return figure_of(self._bench(*words, topic, "--size", SIZES.get(workload, SIZE), "--count", count), rate)
@@ -159,11 +172,7 @@ class SlowFolderSyncs(Recommended):
         super().__init__(work, program, store=SMALL_SEGMENTS)
 
     def launch(self) -> None:
-        library, source = self.folder / "slow.so", pathlib.Path(__file__).resolve().parent / "peers/slow_folder_sync.cpp"
-        run("c++", "-std=c++20", "-shared", "-fPIC", source, "-o", library)
-        with mock.patch.dict(os.environ, LD_PRELOAD=str(library), SLOW_FOLDER_SYNC=str(self.folder / "syncs")):
-            super().launch()
-        del self._ours.cluster.environment["LD_PRELOAD"]  # the servers have it, and clients do not get it
+        self.launch_with("slow_folder_sync.cpp", "c++", "-std=c++20", SLOW_FOLDER_SYNC=str(self.folder / "syncs"))
 
     def run(self, workload: str, quick: bool) -> Figure:
         if workload != "stalls":
@@ -175,3 +184,41 @@ class SlowFolderSyncs(Recommended):
             raise BenchError("no sync of a folder was delayed")
         syncs.unlink()
         return figure
+
+
+class SlowLogSyncs(Recommended):
+    """Each sync of a commit log takes 20 ms longer. A workload is all-LOAD or master-LOAD, which names the slow replicas.
+
+    Its figure is the median send latency, divided by the median time of the delayed syncs."""
+
+    def launch(self) -> None:
+        self.launch_with("slow_log_sync.c", "cc")
+
+    def warm_up(self, workload: str, quick: bool) -> None:
+        """The syncs dominate, so the half second before each run is enough."""
+
+    def run(self, workload: str, quick: bool) -> Figure:
+        slow, load = workload.split("-")
+        master = self._ours.master()
+        names = [master] if slow == "master" else self._ours.controlled_nodes
+        records = [self._ours.cluster.nodes[name].store.with_suffix(".syncs") for name in names]
+        try:
+            for record in records:
+                record.touch()
+            result = self._bench(*SLOW_SYNC_LOADS[load], TOPIC, *(new_group() if load == "steady" else ()), "--size", SIZE,
+                                 "--warmup", 0.5, "--seconds", 1 if quick else SLOW_SYNC_SECONDS)
+            times = [[float(line) for line in whole_lines(record)] for record in records]
+        finally:
+            for record in records:
+                record.unlink(missing_ok=True)
+        figure_of(result, 0)  # fails if sends failed; a missed rate shows in the latency, which counts from the scheduled time
+        if not all(times):
+            raise BenchError("a replica made no fdatasync of its commit log, so it was not slowed down")
+        if self._ours.master() != master:
+            raise BenchError("the master changed during the run")
+        self._ours.check_replicas()
+        sync_ms = statistics.median(one for replica in times for one in replica)
+        median, p99 = (result[key] for key in (("sendP50Ms", "sendP99Ms") if load == "steady" else ("p50Ms", "p99Ms")))
+        if slow == "all" and median < min(map(min, times)):
+            raise BenchError(f"sends took {median:.1f} ms, so they did not wait for a sync")
+        return {"unit": "syncs", "value": median / sync_ms, "p99": p99 / sync_ms, "syncMs": sync_ms}

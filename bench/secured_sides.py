@@ -142,8 +142,12 @@ class SecuredCafMq(JavaSide):
 class SecuredApache(JavaSide):
     """Its processes are stopped between the rounds, because they use the CPU when idle. Each makes its own certificate."""
 
-    name = f"Apache RocketMQ {rocketmq.VERSION}"
     resume_seconds = rocketmq.RESUME_SECONDS
+
+    def __init__(self, work: str, *, syncs: bool = False) -> None:
+        super().__init__(work)
+        self.name = f"Apache RocketMQ {rocketmq.VERSION}, {'SYNC_FLUSH' if syncs else 'no sync'}"
+        self._flush = "SYNC_FLUSH" if syncs else "ASYNC_FLUSH"  # the second is its default
 
     def prepare(self) -> None:
         super().prepare()
@@ -160,7 +164,8 @@ class SecuredApache(JavaSide):
         port: int = ports.free_port(neighbours=(-2, 1))
         self._serve("broker.BrokerStartup", port, BROKER_SETTINGS | {
             "brokerId": number, "brokerRole": "SLAVE" if number else "SYNC_MASTER", "timerWheelEnable": number == 0,
-            "haListenPort": port + 1, "namesrvAddr": self._name_server, "transactionMetricFlushInterval": 1000})
+            "haListenPort": port + 1, "namesrvAddr": self._name_server, "transactionMetricFlushInterval": 1000,
+            "flushDiskType": self._flush})
         return port
 
     def launch(self) -> None:

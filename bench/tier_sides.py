@@ -12,7 +12,7 @@ from typing import Any
 from harness.commands import call
 from harness.sdks import compiled_java
 from harness.single_node import SingleNode
-from lib import machine, processes
+from lib import machine, processes, script
 from peers import remoting_request, rocketmq
 
 LIMIT_SECONDS = 1800
@@ -70,7 +70,7 @@ class Cafmq(Side):
         if self.child:
             self.child.stop()
             machine.drop_from_page_cache(self.node.store)
-        self.node.boot(*(f"{key}={value}" for key, value in settings.items()))
+        self.node.boot(script.NO_SYNC, *(f"{key}={value}" for key, value in settings.items()))
         self.name_server, self.port, self.child = self.node.address, self.node.broker_port, self.node.server
         return self
 

@@ -11,6 +11,9 @@ from collections.abc import Callable
 from harness.commands import PROGRAM
 from lib.processes import FAILURES, BenchError
 
+# For a single node: beside a peer that does not sync, or where the time of syncs would hide the cost of a feature.
+NO_SYNC = "store.flushDiskType=ASYNC_FLUSH"
+
 
 def add_options(parser: argparse.ArgumentParser, *, work: bool = True) -> None:
     parser.add_argument("--program", type=os.path.abspath, default=PROGRAM, help="the built cafmq (default: CAFMQ, or build/cafmq)")

@@ -29,7 +29,7 @@ SECURITY = {
 
 
 class KafkaCluster(ReplicatedPeer):
-    name = f"Kafka {VERSION} (Java client)"
+    name = f"Kafka {VERSION} (Java client), no sync"
 
     def prepare(self) -> None:
         self._jars = require_jars("org.apache.kafka", VERSION, "kafka_2.13")

@@ -19,10 +19,10 @@ SOURCE = pathlib.Path(__file__).with_name("nats_load.go")
 
 
 class NatsCluster(ReplicatedPeer):
-    name = f"NATS JetStream {SERVER_VERSION[1:]} (nats.go)"
-
-    def __init__(self, work: str, *, has_small_segments: bool = False) -> None:
+    def __init__(self, work: str, *, has_small_segments: bool = False, syncs: bool = False) -> None:
         super().__init__(work, has_small_segments=has_small_segments)
+        self.name = f"NATS JetStream {SERVER_VERSION[1:]} (nats.go), {'sync always' if syncs else 'no sync'}"
+        self._sync = ", sync_interval: always" if syncs else ""  # by default it syncs every two minutes
         self._server = sdks.CACHE / f"nats-server-{SERVER_VERSION}" / "nats-server"
         digest = hashlib.sha256(SOURCE.read_bytes()).hexdigest()[:12]
         self._load = sdks.CACHE / f"nats-load-{CLIENT_VERSION}-{digest}" / "load"
@@ -51,7 +51,7 @@ class NatsCluster(ReplicatedPeer):
             config = self.folder / f"{number}.conf"
             config.write_text(f'server_name: "n{number}"\nlisten: "{ports.LOOPBACK}:{client}"\n{tls}\n'
                               f'authorization {{ users: [{{ user: "{USER[0]}", password: "{USER[1]}", permissions: {permissions} }}] }}\n'
-                              f'jetstream {{ store_dir: "{self.folder}/{number}" }}\n'
+                              f'jetstream {{ store_dir: "{self.folder}/{number}"{self._sync} }}\n'
                               f'cluster {{ name: "bench", listen: "{ports.LOOPBACK}:{route}", routes: [{listed}], {tls} }}\n')
             self.servers.append(self.cluster.start_child([str(self._server), "-c", str(config)]))
             self.servers[-1].wait_for(functools.partial(ports.accepts, client), "NATS", START_SECONDS)
