@@ -110,7 +110,9 @@ void log_acknowledger::await_copies(waiting_send send, std::chrono::milliseconds
                          : copies_.judge(send.end, {}, holds_lease, patience);
   send.stored = now();
   if (verdict != copy_verdict::wait) return answer(send, verdict);
-  copies_.add(send.end, send.stored, std::move(send), patience);
+  const auto end = send.end;
+  const auto stored = send.stored;
+  copies_.add(end, stored, std::move(send), patience);
   watch_copies();
 }
 

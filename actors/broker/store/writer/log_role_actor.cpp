@@ -34,7 +34,7 @@ caf::result<log_extent> log_role::change_log(std::function<caf::expected<void>()
                                              std::function<bool()> keeps_files) {
   log_.appender.close_burst();
   auto promise = log_.self->make_response_promise<log_extent>();
-  auto go_on = [=, this]() mutable {
+  auto go_on = [this, promise, change = std::move(change)]() mutable {
     log_.retention.watch_clock();
     log_.tier.forget_policy();
     const auto changed = change();

@@ -127,12 +127,12 @@ void log_syncer::flush(bool thorough) {
           [=, this](const caf::error& why) { finish(job, why); });
 }
 
-void log_syncer::finish(std::shared_ptr<const flush_job> job, const caf::error& problem) {
+void log_syncer::finish(const std::shared_ptr<const flush_job>& job, const caf::error& problem) {
   if (under_way_ != job) return; // its flusher died, and that was told before
-  under_way_ = nullptr;
-  if (problem || !needs_checkpointer_) return take_flushed(*job, problem);
-  start_checkpoint(*job);
-  take_flushed(log_part_of(*job), {});
+  const auto done = std::exchange(under_way_, nullptr); // `job` may be that member
+  if (problem || !needs_checkpointer_) return take_flushed(*done, problem);
+  start_checkpoint(*done);
+  take_flushed(log_part_of(*done), {});
 }
 
 void log_syncer::start_checkpoint(const flush_job& whole) {

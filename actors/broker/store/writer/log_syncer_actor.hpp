@@ -43,7 +43,7 @@ private:
   bool is_flushing() const { return under_way_ || checkpoint_; }
   void list_queues();
   flush_job next_job(bool thorough);
-  void finish(std::shared_ptr<const flush_job> job, const caf::error& problem);
+  void finish(const std::shared_ptr<const flush_job>& job, const caf::error& problem);
   void start_checkpoint(const flush_job& whole);
   void finish_checkpoint(const std::shared_ptr<const flush_job>& job, const caf::error& problem);
   void take_flushed(const flush_job& job, const caf::error& problem);
