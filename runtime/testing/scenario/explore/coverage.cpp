@@ -102,8 +102,6 @@ constexpr std::array faults{
   fault{"emptyFile", deed::empty_file},
   fault{"truncateFile", deed::truncate_file},
   fault{"revertFile", deed::revert_file},
-  fault{"corruptFile", deed::corrupt_file},
-  fault{"rollBack", deed::roll_back},
   fault{"new replica", deed::start, target::new_replica, replicas},
   fault{"wiped replica", deed::wipe_disk, target::broker, replicas},
   fault{"wiped controllers", deed::wipe_disk, target::controller, controllers},

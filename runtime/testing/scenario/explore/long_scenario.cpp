@@ -51,6 +51,8 @@ void add_aging_nodes(story& to, dice& random, checking mode) {
   }
   if (random.chance(40)) return;
   if (random.chance(50)) to.controllers = random.one_of({1, 1, 3});
+  // It has no slave, so with controllers it would refuse every send.
+  if (to.brokers.size() > 1) to.brokers.back().settings.emplace_back("brokerRole=ASYNC_MASTER");
   auto& master = to.brokers.front().settings;
   add_replication_timeouts(master);
   const bool is_sync = random.chance(70);

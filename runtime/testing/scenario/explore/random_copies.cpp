@@ -142,8 +142,11 @@ void add_copies(story& to, dice& random, int quick) {
   if (random.chance(50)) to.controllers = random.one_of({1, 3, 3});
   const auto masters = to.brokers;
   for (const auto& master : masters) {
-    if (&master != &masters.front() && random.chance(50)) continue;
     auto& settings = std::ranges::find(to.brokers, master.name, &broker_role::name)->settings;
+    if (&master != &masters.front() && random.chance(50)) {
+      settings.emplace_back("brokerRole=ASYNC_MASTER"); // with controllers, it would need a slave
+      continue;
+    }
     if (random.chance(60))
       settings.insert(settings.end(), {"brokerRole=SYNC_MASTER", "minInSyncReplicas=1"});
     else
