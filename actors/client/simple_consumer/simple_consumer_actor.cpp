@@ -83,6 +83,8 @@ struct state {
   std::list<settling> settlings;
   std::size_t turn = 0;
   bool is_look_due = false;
+  std::chrono::milliseconds heartbeat{}; ///< the shortest of its own interval and the brokers'
+  time_point next_beat = time_point::max();
 };
 
 using pointer = inbox::stateful_pointer<state>;
@@ -101,6 +103,14 @@ bool is_linked_to(const state& state, const broker_name& broker, const broker_ha
   return known != state.links.end() && known->second == link;
 }
 
+void schedule_beat(pointer self) {
+  auto& state = self->state;
+  const auto due = self->clock().now() + state.heartbeat;
+  if (due >= state.next_beat) return;
+  state.next_beat = due;
+  self->delayed_send(self, state.heartbeat, beat{});
+}
+
 void join(pointer self, const broker_name& broker, const broker_handle& link) {
   auto& parts = self->state.parts;
   join_consumer_group request;
@@ -111,12 +121,19 @@ void join(pointer self, const broker_name& broker, const broker_handle& link) {
   request.subscriptions = parts.subscriptions;
   request.sharing.strategy = popping_strategy;
   make_request(self, link, parts.request_limit, std::move(request))
-    .then([=](const group_joined&) { self->state.refusals.erase(broker); },
-          [=](const caf::error& why) {
-            if (is_linked_to(self->state, broker, link))
-              self->state.refusals[broker] = sentence(why);
-            log::debug("join-failed", sentence(why));
-          });
+    .then(
+      [=](const group_joined& answer) {
+        auto& state = self->state;
+        state.refusals.erase(broker);
+        // A broker forgets a silent member, and then passes the messages that only it selects.
+        if (answer.heartbeat.count() > 0)
+          state.heartbeat = std::min(state.heartbeat, answer.heartbeat);
+        schedule_beat(self);
+      },
+      [=](const caf::error& why) {
+        if (is_linked_to(self->state, broker, link)) self->state.refusals[broker] = sentence(why);
+        log::debug("join-failed", sentence(why));
+      });
 }
 
 void show(pointer self, const topic_view& view) {
@@ -400,7 +417,8 @@ inbox::behavior_type simple_consumer_actor(pointer self, simple_consumer_parts p
   state.expressions.try_emplace(retry_topic_of({state.parts.config.consumer_group}));
   for (const auto& [topic, expression] : state.expressions)
     self->send(state.parts.client, watch_topic{topic, false});
-  self->delayed_send(self, state.parts.heartbeat_interval, beat{});
+  state.heartbeat = state.parts.heartbeat_interval;
+  schedule_beat(self);
   return {
     [=](const topic_view& view) { show(self, view); },
     [](const queue_assignment&) {},
@@ -416,10 +434,12 @@ inbox::behavior_type simple_consumer_actor(pointer self, simple_consumer_parts p
       self->state.is_look_due = false;
       go_on(self);
     },
-    [=](const beat& reminder) {
+    [=](beat) {
+      if (self->clock().now() < self->state.next_beat) return; // from a longer interval
+      self->state.next_beat = time_point::max();
       for (const auto& [broker, link] : self->state.links)
         join(self, broker, link);
-      self->delayed_send(self, self->state.parts.heartbeat_interval, reminder);
+      schedule_beat(self);
     },
   };
 }

@@ -148,7 +148,8 @@ caf::error virtual_performance::start_popping(const std::string& name, running_c
       spawn_simple_consumer(system, {.config = {role.group, config.from, role.in_order},
                                      .client = cluster_.client(name),
                                      .id = {client.id},
-                                     .subscriptions = {subscription_of(role)}});
+                                     .subscriptions = {subscription_of(role)},
+                                     .heartbeat_interval = client.heartbeat});
     if (consumer)
       client.popping = spawn_popping_member(system, name, role, *consumer,
                                             [this](event what) { tell(std::move(what)); });

@@ -121,4 +121,19 @@ TEST_CASE_FIXTURE(fixture, "simple_consumer: an acknowledgement is repeated duri
   CHECK(errors.empty());
 }
 
+TEST_CASE_FIXTURE(fixture, "simple_consumer: it joins as often as its broker asks for") {
+  int joins = 0;
+  master = caf::actor_cast<broker_handle>(system.spawn([&joins] {
+    return caf::behavior{[&joins](const join_consumer_group&) {
+      ++joins;
+      return group_joined{0, 4s};
+    }};
+  }));
+  connect(master);
+  system.advance(1s);
+  CHECK(joins == 1);
+  system.advance(40s); // beyond its own interval, which must start no second series
+  CHECK(joins == 11);
+}
+
 } // namespace simple_consumer_actor_test
