@@ -78,6 +78,14 @@ void progress_machine::resume(const group_member& who, const join_consumer_group
       if (!queue.topic.value.starts_with(light_prefix)) missed.insert(queue);
   if (missed.empty() || joined.model != message_model::clustering) return;
   if (takes_part(joined.sharing) && !is_choosing(who.client)) return drop_positions(who);
+  if (!has_a_say(joined.sharing)) {
+    // It owns no queue. It compares these offsets with its last commits, and moves if they differ.
+    queue_assignment stored{group_, broker_, owners_.next_revision(), {}};
+    for (const auto& queue : missed)
+      if (const auto [committed, history] = offsets_.find(queue); committed != no_offset)
+        stored.queues.push_back({queue, committed, history});
+    return effects_.notices.push_back({who, std::move(stored)});
+  }
   if (!joined.is_push_client) return;
   for (const auto& one : resets_.take_provisional(over))
     if (missed.contains(one.replaced.queue)

@@ -16,6 +16,13 @@ using namespace std::chrono_literals;
 /// A refused lock is asked for again (RocketMQ 5: RebalanceImpl, 500 ms).
 constexpr auto wait_for_lock = 500ms;
 
+/// The group's offset is not the last one that this consumer knows. One that has never fetched or
+/// committed it keeps its positions elsewhere.
+bool has_missed_reset(queue_consumer& consumer, queue_offset stored) {
+  const auto& commits = consumer.commits();
+  return !commits.has_arrived(no_offset) && !commits.has_arrived(stored);
+}
+
 } // namespace
 
 caf::expected<std::unique_ptr<consumer_machine>> consumer_machine::make(consumer_setup setup) {
@@ -77,10 +84,20 @@ void consumer_machine::topic_queues(const topic_name& topic,
 
 void consumer_machine::assigned(const queue_assignment& assignment, time_point now) {
   auto* link = member_at(assignment.broker);
-  if (!link || closing_ || !context_.shares_queues()
-      || assignment.group.value != setup_.config.consumer_group
-      || assignment.revision <= link->revision)
+  if (!link || closing_ || context_.broadcasting()
+      || assignment.group.value != setup_.config.consumer_group)
     return;
+  if (!context_.shares_queues()) { // the program assigns its queues, and these have been reset
+    for (const auto& [local, committed, history] : assignment.queues) {
+      const message_queue queue{local.topic, assignment.broker, local.id};
+      if (auto* consumer = find(queue); consumer && has_missed_reset(*consumer, committed)) {
+        consumer->commits().told(committed);
+        static_cast<void>(seek(queue, committed, now)); // it fails only for a queue that leaves
+      }
+    }
+    return;
+  }
+  if (assignment.revision <= link->revision) return;
   link->revision = assignment.revision;
   std::map<message_queue, queue_place> wanted;
   for (const auto& [local, committed, history] : assignment.queues)

@@ -152,6 +152,33 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: each connection is moved until the
   CHECK_FALSE(is_moved_again());
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: who assigns its queues hears of a missed reset") {
+  auto request = join_request(a.client, false);
+  request.sharing.strategy = "NONE";
+  const auto rejoin = [&] {
+    machine.end_process(a.process, progress_machine::process_end::cut_off, now);
+    machine.take_effects();
+    REQUIRE(machine.join(request, a.process, a.process, now));
+    return machine.take_effects().notices;
+  };
+  CHECK(rejoin().empty());
+  commit(a, first, 500);
+  commit(a, second, 500);
+  CHECK(machine.check_reset());
+  machine.end_process(a.process, progress_machine::process_end::cut_off, now);
+  machine.reset({{first, {20}}});
+  confirm();
+  SUBCASE("at the same master") {}
+  SUBCASE("after a failover") { fail_over(); }
+  const auto notices = rejoin();
+  REQUIRE(notices.size() == 1);
+  const auto& told = std::get<queue_assignment>(notices.front().content).queues;
+  REQUIRE(told.size() == 1);
+  CHECK(told.front().queue == first);
+  CHECK(told.front().committed == queue_offset{20});
+  CHECK(rejoin().empty());
+}
+
 TEST_CASE_FIXTURE(fixture, "reset_table: a reset is kept as long as messages from before it") {
   reset_table resets;
   resets.raise_generation(first);

@@ -281,4 +281,30 @@ TEST_CASE("consumer_machine: a program commits only offsets of queues that it ha
         == errc::client_closed);
 }
 
+TEST_CASE("consumer_machine: an assigned queue follows a reset that it has missed") {
+  const consumer_machine::time_point now{1h};
+  consumer_config settings;
+  settings.consumer_group = "billing";
+  settings.sharing.strategy = "NONE";
+  const auto machine = std::move(*consumer_machine::make({settings, {"m1"}, {}}));
+  const local_queue local{only_queue.topic, only_queue.id};
+  machine->start({}, now);
+  machine->link_up(broker, now);
+  REQUIRE_FALSE(machine->assign({only_queue}, now));
+  const auto position_after = [&](std::int64_t stored) {
+    machine->link_down(broker, now);
+    machine->link_up(broker, now);
+    machine->assigned({{"billing"}, broker, 1, {{local, {stored}}}}, now);
+    return machine->status().queues.at(0).committable.value;
+  };
+  REQUIRE_FALSE(machine->seek(only_queue, {1'004}, now));
+  SUBCASE("a program that keeps its own positions stays") { CHECK(position_after(100) == 1'004); }
+  SUBCASE("a program that commits moves only if the stored offset is not its own") {
+    machine->committed(broker, {{"billing"}, {"m1"}, {{local, {1'000}}}});
+    CHECK(position_after(1'000) == 1'004);
+    CHECK(position_after(100) == 100);
+    CHECK(position_after(2'000) == 2'000);
+  }
+}
+
 } // namespace consumer_commits_test
