@@ -158,11 +158,17 @@ void mark_epoch(pointer self) {
 }
 
 void save_reader(pointer self, const checked_reader& reader) {
-  if (self->state.role == metadata_role::following) return;
+  auto& state = self->state;
+  if (state.role == metadata_role::following) return;
   const cut_changes entry{{}, {reader}};
   change(self, entry);
-  const std::lock_guard lock{self->state.parts.cuts->mutex};
-  self->state.parts.cuts->table.apply(entry);
+  // If a crash loses this row, a consumer is sent back over the messages that it has got since. So
+  // the row does not wait for `append_interval`, but it does while the log refuses.
+  if (const auto rest = state.next_append - self->clock().now();
+      rest.count() > 0 && rest <= append_interval && !std::exchange(state.has_early_append, true))
+    self->send(self, append_changes{.is_early = true});
+  const std::lock_guard lock{state.parts.cuts->mutex};
+  state.parts.cuts->table.apply(entry);
 }
 
 void define(pointer self, const metadata_entry& entry, const flush_waiter& then) {

@@ -310,8 +310,8 @@ inbox::behavior_type metadata_store_actor(pointer self, metadata_store_parts giv
     [=](const describe_log& request) { return describe(self, request); },
     [=](write_offsets) { take_tick(self); },
     [=](write_groups) { save_groups(self); },
-    [=](append_changes) {
-      self->state.is_append_scheduled = false;
+    [=](const append_changes& reminder) {
+      (reminder.is_early ? self->state.has_early_append : self->state.is_append_scheduled) = false;
       append_due(self, [] {});
     },
     [=](const get_consumer_positions& request) { return facts_for(self, request); },

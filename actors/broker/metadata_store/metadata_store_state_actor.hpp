@@ -23,9 +23,12 @@
 namespace cafmq::metadata_store {
 
 // Reminders to itself.
-struct write_offsets {};  ///< the flush interval is over
-struct write_groups {};   ///< behind all new groups that wait in the mailbox now
-struct append_changes {}; ///< progress has gathered
+struct write_offsets {}; ///< the flush interval is over
+struct write_groups {};  ///< behind all new groups that wait in the mailbox now
+/// Progress has gathered.
+struct append_changes {
+  bool is_early = false; ///< beside the scheduled one, behind the changes in the mailbox
+};
 
 } // namespace cafmq::metadata_store
 
@@ -60,6 +63,7 @@ struct metadata_store_state {
   std::deque<std::function<void()>> next_appends;
   bool expects_lossy_cut = false;
   bool is_append_scheduled = false;
+  bool has_early_append = false;
   bool is_handing_over = false; ///< progress waits, because the successor has the whole log
   caf::actor_clock::time_point next_append{};
   bool has_unsynced = false; ///< records
