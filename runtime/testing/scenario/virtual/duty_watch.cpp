@@ -31,10 +31,12 @@ void duty_watch::told(const std::string& process, const reign& now) {
   newest = std::max(newest, now.epoch);
 }
 
-std::optional<event> duty_watch::acknowledged(const std::string& process,
+std::optional<event> duty_watch::acknowledged(const std::string& process, const std::string& to,
                                               const send_receipt& receipt) {
+  const std::pair place{receipt.first_position, receipt.first_offset};
+  if (duties_.contains(to)) received_[to].insert(place);
   const auto own = duties_.find(process);
-  if (own == duties_.end()) return std::nullopt;
+  if (own == duties_.end() || received_[process].extract(place)) return std::nullopt;
   receipts_[own->second.broker][receipt.first_position.value] = process;
   // An in-sync slave can be elected during the master's lease. It confirms nothing after that, and
   // this status says so.

@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "messages/controlling.hpp"
 #include "messages/name_server.hpp"
@@ -22,9 +24,10 @@ public:
   /// A controller tells a broker who the master is. That may begin before a name server hears of
   /// it.
   void told(const std::string& process, const reign& now);
-  /// A broker answers a send. Returns an event when another one has become the master since this
-  /// one did, without that message.
-  std::optional<event> acknowledged(const std::string& process, const send_receipt& receipt);
+  /// A broker answers a send of `to`. Returns an event when another one has become the master since
+  /// this one did, without that message. A receipt that it only relays is not its own.
+  std::optional<event> acknowledged(const std::string& process, const std::string& to,
+                                    const send_receipt& receipt);
   /// A slave asks for more, and says what it has. Returns an event when that is more than before.
   std::optional<event> copies(const std::string& process, const copy_log& next);
   /// Who has acknowledged the message at this place of a log, last; empty: unknown.
@@ -33,6 +36,7 @@ public:
   void ended(const std::string& process) {
     duties_.erase(process);
     reigns_.erase(process);
+    received_.erase(process);
   }
 
 private:
@@ -54,6 +58,8 @@ private:
   std::map<std::string, std::int64_t> copied_; ///< by process
   /// By broker name, and where the first message of a send lies.
   std::map<std::string, std::map<std::int64_t, std::string>> receipts_;
+  /// By process: the positions and offsets of other brokers' receipts that it has not relayed yet.
+  std::map<std::string, std::multiset<std::pair<log_position, queue_offset>>> received_;
 };
 
 } // namespace cafmq::scenario

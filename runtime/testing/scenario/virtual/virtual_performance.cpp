@@ -103,8 +103,9 @@ virtual_performance::virtual_performance(std::uint64_t seed)
     else if (what.match_elements<replica_directive>())
       note_reign(what.get_as<replica_directive>(0).told.reign);
     for (const auto& receipt : receipts_in(what)) {
-      tell_if_new(duties_.acknowledged(who, receipt));
-      if (receipt.first_position.value > 0 && is_consumer(cluster_.system.scheduler().name_of(to)))
+      const auto& receiver = cluster_.system.scheduler().name_of(to);
+      tell_if_new(duties_.acknowledged(who, receiver, receipt));
+      if (receipt.first_position.value > 0 && is_consumer(receiver))
         tell_if_new(
           event{.what = happening::returned, .who = who, .position = receipt.first_position.value});
       if (!points_.empty()) reached(log_moment::after_answer, who);
