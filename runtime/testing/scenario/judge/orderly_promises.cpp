@@ -155,7 +155,7 @@ private:
       const bool is_done = done_at.count() >= 0 && done_at <= event.at;
       // A message that was stored twice can expire here and be consumed at its other offset.
       const bool has_expired =
-        offset < queue.begin && (done_at.count() < 0 || !is_ever_begun(event, offset));
+        offset < queue.begin && (done_at.count() < 0 || !is_begun(event, offset));
       const bool is_given_up = rejects > 0 && here.failed.contains(message)
                                && number_of(seen_.message(message).name) % rejects == 0;
       // A handover or a reset gives it to both sides. The check of message groups judges those.
@@ -163,9 +163,9 @@ private:
         return other.has_lanes && &other != &group
                && other.deliveries[static_cast<std::size_t>(message)].begun_at.count() >= 0;
       };
-      const bool is_of_other_lane =
-        group.has_lanes
-        && (!is_ever_begun(event, offset) || std::ranges::any_of(seen_.audiences, gets_it_too));
+      const bool is_of_other_lane = group.has_lanes
+                                    && (!is_begun(event, offset, next_reset(group, event.at))
+                                        || std::ranges::any_of(seen_.audiences, gets_it_too));
       if (is_done || has_expired || is_given_up || is_of_other_lane
           || !seen_.is_wanted(group, seen_.message(message)))
         continue;
@@ -174,14 +174,24 @@ private:
     return -1;
   }
 
-  /// Whether the group of `event` starts on this offset of its queue at any time.
-  bool is_ever_begun(const seen_event& event, std::int64_t offset) const {
+  /// A reset gives a parent the messages of its closed lanes, which it has rightly passed before.
+  story_time next_reset(const audience& group, story_time after) const {
+    for (const auto& one : seen_.of.steps)
+      if (one.what == deed::replay && one.at > after
+          && std::ranges::count(one.who, group.group) > 0)
+        return one.at;
+    return story_time::max();
+  }
+
+  /// Whether the group of `event` starts on this offset of its queue at any time before `end`.
+  bool is_begun(const seen_event& event, std::int64_t offset,
+                story_time end = story_time::max()) const {
     const auto group_of = [&](const seen_event& one) {
       return seen_.audience_of[static_cast<std::size_t>(one.process)];
     };
     return std::ranges::any_of(seen_.events, [&](const seen_event& one) {
       return one.what == happening::begun && one.queue == event.queue && one.offset == offset
-             && group_of(one) == group_of(event);
+             && one.at < end && group_of(one) == group_of(event);
     });
   }
 
