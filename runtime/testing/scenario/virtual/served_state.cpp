@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "actors/broker/metadata_store/metadata_replay.hpp"
 #include "actors/broker/store/store_stalls.hpp"
@@ -10,6 +11,7 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
+#include "messages/gateway_requests.hpp"
 #include "runtime/testing/scenario/virtual/log_contents.hpp"
 
 namespace cafmq::scenario {
@@ -83,10 +85,17 @@ log_position logged_expiry(const metadata_log& records) {
   return result;
 }
 
+struct deleted_message {
+  local_queue queue;
+  queue_offset offset;
+  bool is_retained = false; ///< its segment has expired at the master
+};
+
 /// Only the master's log can say that a message has expired. A master that copied a segment late
 /// keeps it longer than its predecessor did, because a segment's age is that of the local file.
-std::string expiry_difference(const store_view& own, const shared_view& master, const story& of,
-                              const std::vector<message_place>& expired_ends) {
+std::optional<deleted_message> first_deleted(const store_view& own, const shared_view& master,
+                                             const story& of,
+                                             const std::vector<message_place>& expired_ends) {
   const auto begin = master->extent().begin, expired = logged_expiry(metadata_log_of(master, 0));
   for (const auto& queue : master->queues()) {
     if (outlives_segments(queue.topic) || is_compacted(of, queue.topic.value)) continue;
@@ -100,9 +109,24 @@ std::string expiry_difference(const store_view& own, const shared_view& master, 
       served = master->read_body(queue, first);
     }
     if (served && !own.read_body(queue, first))
-      return "it has deleted " + offset_name(queue, first) + ", which has not expired";
+      return deleted_message{queue, first, served->first < begin};
   }
-  return {};
+  return std::nullopt;
+}
+
+/// An old message that was retained as unread expires with the commit that passes it. Each replica
+/// notices that in its own next round of retention, so the master gets that round first.
+std::string expiry_difference(simulation::simulated_cluster& cluster, const store_view& own,
+                              const std::string& master, const story& of,
+                              const std::vector<message_place>& expired_ends) {
+  auto deleted = first_deleted(own, cluster.stored(master), of, expired_ends);
+  if (deleted && deleted->is_retained
+      && cluster.system.await<retention_done>(cluster.broker(master), run_retention{},
+                                              std::chrono::seconds{5}))
+    deleted = first_deleted(own, cluster.stored(master), of, expired_ends);
+  if (!deleted) return {};
+  return "it has deleted " + offset_name(deleted->queue, deleted->offset)
+         + ", which has not expired";
 }
 
 /// A replica has a queue for each of its own delay levels, which may be more than its master has.
@@ -181,7 +205,7 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
       difference = metadata_difference(cluster, replica);
     }
     if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
-      difference = expiry_difference(*view, cluster.stored(master), of, expired_ends);
+      difference = expiry_difference(cluster, *view, master, of, expired_ends);
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
   }
 }
