@@ -148,6 +148,10 @@ std::shared_ptr<sealing_job> message_store::begin_clean(wall_time_ms wall, int h
   keep_unchecked(decision);
   // Ages count until the master's last round, whose pops and offsets this replica has.
   const auto now = cleaning_.now = limit ? std::min(wall, limit->time) : wall;
+  // The master has deleted a segment early if it was not old then, and has kept its young messages.
+  if (const auto due = decision.segments_to_remove; limit && due > 0)
+    decision.short_lived = std::max(
+      decision.short_lived, due - std::min(due, due_segments(now, any_delete_hour).expired));
   cleaning_.is_forced =
     decision.unexpired > 0 || (decision.refuse_sends && !contents_->directory.keeps_messages());
   repair_.set_disk_full(decision.refuse_sends && is_over_disk_limit());

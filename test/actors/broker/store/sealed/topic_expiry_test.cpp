@@ -322,6 +322,24 @@ TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: a late slave retains what its mas
   CHECK(all("orders") == expected);
 }
 
+TEST_CASE_FIXTURE(expiry_stage, "D23: a slave counts ages only until its master's last round") {
+  put("orders", "plain");
+  flood("metrics");
+  texts expected;
+  SUBCASE("the master has deleted the segment early") {
+    now += 2 * hour_ms;
+    expected = {"plain"};
+  }
+  SUBCASE("the message had expired by then") { now += 4 * day_ms; }
+  logged = {{4'096}, now};
+  now += 4 * day_ms;
+  flush(true);
+  for (int round = 0; round < 3; ++round)
+    REQUIRE(store->clean(now, 4, consumer_positions{groups, retentions, logged}, logged));
+  REQUIRE(store->begin() == logged.begin);
+  CHECK(all("orders") == expected);
+}
+
 TEST_CASE_FIXTURE(expiry_stage, "topic_expiry: segments with few expired messages stay") {
   put("metrics", "old");
   flood("orders");
