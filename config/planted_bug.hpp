@@ -80,6 +80,11 @@ enum class bug : std::uint8_t {
   pass_selected_message, ///< a member reads past a message that only another member selects
   leave_polls_open,      ///< a proxy that stops does not respond to its open pulls and pops
   start_group_on_one_broker, ///< a broker does not learn of groups that have joined only others
+  store_sdk_retry,           ///< the retry of a gRPC SDK is stored again
+  forget_keys_at_start,      ///< a start does not read the deduplication keys from the log
+  skip_former_homes,         ///< after a change of brokers, a key is not looked for at the others
+  keep_expired_key,          ///< a deduplication key counts after its window
+  keep_recalled_key,         ///< a recalled timer keeps its deduplication key
 };
 
 /// False for every bug in a product. The test program `cafmq_planted` links another definition, so

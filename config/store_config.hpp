@@ -84,6 +84,8 @@ struct store_config : retention_config, tier_config {
   std::int32_t max_filter_message_size = 16'000;
   /// Most messages a key query returns.
   std::int32_t max_msgs_num_batch = 64;
+  /// Each takes up to 32 bytes of memory on each replica.
+  std::int64_t deduplication_keys_max = 50'000'000;
   /// How long messages wait on each delay level.
   std::string message_delay_level{delay_levels::usual};
   /// A message may ask for a delivery time up to so far ahead.

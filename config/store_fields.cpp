@@ -52,6 +52,9 @@ void add_limits(field_builder<config>& f) {
            "Maximum consume queue bytes, 20 per message, that one pull scans.");
   f.number("maxMsgsNumBatch", &config::max_msgs_num_batch, "", 1, 100'000,
            "Maximum number of messages that a query by key returns.");
+  f.number("deduplicationKeysMax", &config::deduplication_keys_max, "", 1, 10'000'000'000,
+           "Maximum number of deduplication keys within their windows, of up to 32 bytes of memory "
+           "each. Sends with further keys are refused (system busy).");
 }
 
 void add_delays(field_builder<config>& f) {

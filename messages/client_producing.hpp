@@ -37,7 +37,8 @@ struct sent_message {
   std::string offset_msg_id;                 ///< broker address and log position
   message_queue queue;
   queue_offset offset;
-  log_position origin{}; ///< for `end_transaction`
+  log_position origin{};  ///< for `end_transaction`
+  bool is_repeat = false; ///< as in `send_result`
 };
 CAFMQ_WIRE(sent_message)
 

@@ -22,6 +22,7 @@ errc code_of_reason(error_reason reason) {
     case error_reason::layout_change:
     case error_reason::tier_unreadable: return errc::service_not_available;
     case error_reason::wrong_message_type:
+    case error_reason::key_conflict:
     case error_reason::delay_too_long:
     case error_reason::body_too_large:
     case error_reason::properties_too_large: return errc::message_illegal;

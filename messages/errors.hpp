@@ -36,6 +36,7 @@ enum class error_reason : std::uint8_t {
   store_incomplete, ///< the store lacks something that its manifest lists
   static_topic,     ///< a broker with one cannot be drained
   topic_full,       ///< its unconsumed messages have reached its size limit
+  key_conflict,     ///< a message with this deduplication key has another body
 };
 
 /// An error with the code of `reason`. Pre: `reason` is not `none`.

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <caf/error.hpp>
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "messages/delayed_batches.hpp"
 #include "messages/message_carrier.hpp"
@@ -28,7 +30,7 @@ struct local_send : send_batch {
   /// With `repeated`: no earlier attempt lies before this position.
   log_position not_before{};
   /// With `repeated`: nothing is stored. Without an earlier attempt, the error is
-  /// message_not_found.
+  /// message_not_found. Unlike `only_finds` it waits for no replica.
   bool only_searches = false;
   /// Of a compacted topic: a message is left out if the store has a newer one of its key.
   bool is_key_copy = false;
@@ -40,7 +42,18 @@ struct local_send : send_batch {
   topic_name limited_topic{};
   std::int64_t size_limit_bytes = 0; ///< 0: no limit applies
   bool expires_at_limit = false;     ///< so only what cannot expire counts for a refusal
+
+  std::chrono::seconds key_window{0}; ///< for how long its topic deduplicates; 0: it does not
+  bool lists_messages = false;        ///< the receipt has `messages` in any case
+  /// Why the broker accepts no new message. Those that it has stored still get their receipts.
+  caf::error refusal{};
+  /// Whether other brokers may have to store it, or may have stored it before.
+  enum class peer_check : std::uint8_t { open, needed, done };
+  peer_check peers = peer_check::open;
 };
+
+/// The same batch with only these of its drafts. Pre: `numbers` grow, and are below `count`.
+local_send part_of(const local_send& batch, std::span<const std::size_t> numbers);
 
 /// The same without a response.
 struct local_oneway {

@@ -16,6 +16,8 @@ inline constexpr std::string_view keys = "KEYS"; ///< separated by spaces
 inline constexpr std::string_view tags = "TAGS"; ///< a message has one tag
 inline constexpr std::string_view wait = "WAIT"; ///< "false": acknowledge before the disk has it
 inline constexpr std::string_view unique_key = "UNIQ_KEY";
+/// A topic that deduplicates stores one message for each value. Without it, the unique key counts.
+inline constexpr std::string_view deduplication_key = "DEDUP_KEY";
 inline constexpr std::string_view delay = "DELAY"; ///< a level: 1, 2 and so on
 /// One of these three: milliseconds since 1970, or from when the broker gets the message.
 inline constexpr std::string_view deliver_at = "TIMER_DELIVER_MS";

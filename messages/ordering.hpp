@@ -40,6 +40,7 @@ struct layout_report {
   bool has_backlog = false; ///< the group has unfinished messages from before that version here
   /// The message groups of that backlog, as in `open_message::order`; empty: unknown.
   std::vector<std::uint32_t> message_groups{};
+  wall_time_ms keys_until = 0; ///< as in `layout_record`
 };
 CAFMQ_WIRE(layout_report)
 

@@ -43,6 +43,17 @@ struct send_batch {
   /// that, the `address` that it will join with.
   std::string sender{};
   std::string application{}; ///< likewise; as in `join_producer_group`
+
+  /// The `sender_code` of a client that repeats sends without saying so, but gives each new send a
+  /// new id. 0: it is not such a client.
+  std::int32_t sender_code = 0;
+  /// The fingerprint of the brokers among which the id has chosen this one; 0: there is no other.
+  std::int64_t id_brokers = 0;
+  /// The version of the layout by which another broker has found the home of these deduplication
+  /// keys here; 0: none has.
+  std::int64_t key_layout = 0;
+  /// Nothing is stored. The receipt lists each message, and says which ones are repeats.
+  bool only_finds = false;
 };
 CAFMQ_WIRE(send_batch)
 

@@ -14,6 +14,11 @@ const char* name_of(send_status status) {
   return "UNKNOWN";
 }
 
+std::string send_result::msg_id() const {
+  if (where_ && !where_->first_id.empty()) return where_->first_id;
+  return {unique_key_.data(), unique_key_.size()};
+}
+
 std::string send_result::offset_msg_id() const {
   return where_ ? offset_message_id(where_->address, where_->port, position_) : std::string{};
 }

@@ -27,6 +27,9 @@ struct sent_to {
   message_queue queue;
   std::uint32_t address = 0; ///< IPv4, host order
   std::int32_t port = 0;
+  // A repeat of another send does not share it.
+  bool is_repeat = false;
+  std::string first_id{}; ///< empty: the message's own id counts
 };
 
 /// The proof that a message is stored. Light: ids become text when they are asked for.
@@ -40,8 +43,10 @@ public:
         position_(position) {}
 
   send_status status() const { return status_; }
-  /// The unique key that the producer gave it.
-  std::string msg_id() const { return {unique_key_.data(), unique_key_.size()}; }
+  /// The unique key that the producer gave it; of a repeat, that of the first copy.
+  std::string msg_id() const;
+  /// Whether the topic deduplicates, and an earlier send has stored this deduplication key.
+  bool is_repeat() const { return where_ && where_->is_repeat; }
   /// Where it lies: broker address and log position; of a resend that found another copy, the one
   /// that was acknowledged.
   std::string offset_msg_id() const;

@@ -3,6 +3,7 @@
 #include "actors/rules/lite_rules.hpp"
 #include "config/cluster_changes.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
@@ -39,7 +40,7 @@ caf::error check_attributes(const attribute_changes& changes) {
     if (!value || name == message_type_attribute || name == retention_attribute
         || name == cleanup_policy_attribute || name == lite_expiration_attribute
         || name == size_limit_attribute || name == size_policy_attribute
-        || name.starts_with(own_attribute_prefix))
+        || name == deduplication_attribute || name.starts_with(own_attribute_prefix))
       continue;
     if (asks_for_batch_queues({name, value})) continue;
     const auto known = fixed.find(name);
@@ -47,7 +48,8 @@ caf::error check_attributes(const attribute_changes& changes) {
       return make_error(errc::invalid_parameter,
                         "the topic attribute " + name
                           + " is not supported; only cleanup.policy, message.type, reserve.time, "
-                            "size.limit, size.limit.policy and lite.topic.expiration are");
+                            "size.limit, size.limit.policy, deduplication.window and "
+                            "lite.topic.expiration are");
     if (*value != known->second)
       return make_error(errc::invalid_parameter, "the topic attribute " + name + " must be "
                                                    + known->second + "; " + *value

@@ -165,6 +165,15 @@ std::string_view broker_relay::address_for(const open_request& request) const {
   return broker == nullptr ? std::string_view{} : address_of(*broker, request.wanted.use);
 }
 
+bool broker_relay::is_silent(const broker_route& broker) {
+  constexpr std::chrono::seconds silence_max{10};
+  const auto link = links_.find(address_of(broker, replica_use::master));
+  if (link == links_.end() || !link->second || link->second->open_sends == 0) return false;
+  auto& since = link->second->silent_since;
+  if (!since) since = now();
+  return now() - *since >= silence_max;
+}
+
 void broker_relay::find_link(const broker_route& broker, const std::string& address) {
   links_.emplace(address, nullptr);
   auto facts = parts_.client;

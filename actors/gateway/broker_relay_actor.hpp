@@ -74,7 +74,8 @@ private:
     message_queue queue;
     bool is_repeated = false;
     principal who{};
-    std::size_t bytes = 0; ///< counted at the link until the last copy is gone
+    std::size_t bytes = 0;        ///< counted at the link until the last copy is gone
+    mutable bool is_send = false; ///< likewise
 
     ~state();
   };
@@ -134,6 +135,9 @@ public:
   /// when all brokers have left it.
   void find_route(const topic_name& topic, const on_reply<topic_route>& done,
                   const on_error& failed);
+
+  /// Whether its master has responded to no send for longer than an SDK repeats one.
+  bool is_silent(const broker_route& broker);
 
   /// A topic for each registered broker, for a request that names none.
   void find_broker_topics(const on_reply<std::vector<topic_name>>& done, const on_error& failed);

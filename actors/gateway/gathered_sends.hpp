@@ -44,6 +44,14 @@ public:
     /// The receipt of each member follows from that of all: calls `tell(member, receipt)`.
     template <class Tell>
     void share(send_receipt receipt, Tell tell) {
+      if (!receipt.messages.empty()) {
+        auto next = receipt.messages.begin();
+        for (auto& one : members) {
+          const auto first = std::exchange(next, next + one.count);
+          tell(one, receipt_of(receipt, {first, next}));
+        }
+        return;
+      }
       const auto growth =
         batch.delay != not_delayed && members.size() > 1
           ? record_growth(batch.drafts.span(), batch.queue, receipt.store_timestamp)
@@ -85,7 +93,8 @@ private:
     return one.key_hash == other.key_hash && (one.key_hash || one.queue == other.queue)
            && one.wait_store == other.wait_store && one.topic == other.topic
            && one.producer_group == other.producer_group && one.delay == other.delay
-           && one.layout == other.layout;
+           && one.layout == other.layout && one.sender_code == other.sender_code
+           && one.id_brokers == other.id_brokers;
   }
 
   std::vector<run> runs_;

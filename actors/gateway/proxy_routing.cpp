@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "actors/rules/key_placement.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/errors.hpp"
 #include "messages/send_receipt.hpp"
@@ -62,6 +63,34 @@ caf::expected<message_queue> queue_in_turn(const topic_route& route, std::uint32
   const auto next = [=](std::int64_t queues) { return turn % queues; };
   if (auto queue = pick_queue(route, has_master, next)) return std::move(*queue);
   return or_unwritable(pick_queue(route, any_broker, next), route);
+}
+
+caf::expected<queue_by_id>
+queue_for_retries(const topic_route& route, std::int32_t hash, std::uint32_t turn,
+                  const std::function<bool(const broker_route&)>& is_silent) {
+  const auto in_turn = [&]() -> caf::expected<queue_by_id> {
+    auto queue = queue_in_turn(route, turn);
+    if (!queue) return queue.error();
+    return queue_by_id{std::move(*queue)};
+  };
+  if (route.brokers.size() < 2) return in_turn();
+  auto serving = route.queues;
+  std::erase_if(serving, [&](const queue_route& part) {
+    const auto* broker = find_broker(route, part.broker);
+    return (part.perm & permission::write) == 0 || broker == nullptr
+           || !broker->addresses.contains(0) || is_silent(*broker);
+  });
+  const auto share_in = [&](const std::vector<queue_route>& parts) {
+    const auto queue = queue_of_key(route.topic, parts, hash);
+    return queue ? std::ranges::find(serving, queue->broker, &queue_route::broker) : serving.end();
+  };
+  // The ids of the other brokers stay where they are.
+  auto share = share_in(queues_for_keys(route));
+  if (share == serving.end()) share = share_in(serving);
+  if (share == serving.end() || share->write_queues <= 0) return in_turn();
+  const queue_id id{
+    static_cast<std::int32_t>(turn % static_cast<std::uint32_t>(share->write_queues))};
+  return queue_by_id{{route.topic, share->broker, id}, fingerprint_of(serving)};
 }
 
 caf::expected<message_queue> queue_of_group(const topic_route& route, std::string_view group) {

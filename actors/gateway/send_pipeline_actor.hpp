@@ -139,6 +139,10 @@ private:
           window_bytes_ = window_bytes_min_ + window_growth(receipt);
         settle(*kept);
         kept->share(receipt, [](auto& one, const send_receipt& own) {
+          // The request of a CafMQ client holds many sends, and its response has each result.
+          if (const auto why = failure_among(own.messages);
+              why && !(one.sent.is_from_cafmq && one.count > 1))
+            return refuse(one, why);
           one.to.stored(own, std::move(one.sent));
         });
       },
@@ -158,11 +162,14 @@ private:
   }
 
   static void refuse_all(const run& sends, const caf::error& why) {
-    for (const auto& one : sends.members) {
-      if constexpr (requires { one.to.in_doubt(one.sent); })
-        if (code_of(why) == errc::outcome_unknown) one.to.in_doubt(one.sent);
-      one.to.refused(why);
-    }
+    for (const auto& one : sends.members)
+      refuse(one, why);
+  }
+
+  static void refuse(const typename gathered_sends<Ticket>::member& one, const caf::error& why) {
+    if constexpr (requires { one.to.in_doubt(one.sent); })
+      if (code_of(why) == errc::outcome_unknown) one.to.in_doubt(one.sent);
+    one.to.refused(why);
   }
 
   void send_back(const principal& who, translated_send send, const Ticket& to) {

@@ -83,7 +83,7 @@ bool is_reserved(std::string_view name, const envelope& from) {
 
 /// Appends the draft of one message, with what a broker adds to its properties.
 caf::error add_message(envelope& from, const decoded_message& one, translated_send& result) {
-  const auto& [body, own, flag] = one;
+  const auto& [body, own, flag, born] = one;
   send_options wanted;
   std::size_t kept_bytes = 0;
   for_each_property(own, [&](std::string_view name, std::string_view value) {
@@ -117,6 +117,7 @@ caf::error add_message(envelope& from, const decoded_message& one, translated_se
   if (auto why = check_sent_properties(from.common.topic, properties.size())) return why;
   auto message = from.common;
   message.flag = flag;
+  if (born != 0) message.born_timestamp = born;
   message.body = body;
   message.properties = properties;
   if (result.drafts.empty())
@@ -163,8 +164,13 @@ return_messages returned_by(const topic_name& retry_topic, std::string_view prop
 
 /// A recall handle has five words: v1, topic, broker, time, unique key (RocketMQ:
 /// RecallMessageHandle.java).
-std::string recall_prefix(std::string_view topic, const session_facts& facts) {
-  return "v1 " + std::string{topic} + " " + facts.broker + " ";
+std::string recall_prefix(std::string_view topic, const std::string& broker) {
+  return "v1 " + std::string{topic} + " " + broker + " ";
+}
+
+std::string make_recall_handle(std::string_view topic, const std::string& broker, wall_time_ms due,
+                               const std::string& unique_key) {
+  return base64_url(recall_prefix(topic, broker) + std::to_string(due) + " " + unique_key);
 }
 
 } // namespace
@@ -216,9 +222,8 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   }
   if (batch.delay == already_due) result.is_plain = false;
   if (batch.delay == timer_class && !is_batch)
-    result.sent.recall_handle =
-      base64_url(recall_prefix(request.topic, facts) + std::to_string(wish_of(properties, now).due)
-                 + " " + result.sent.unique_key);
+    result.sent.recall_handle = make_recall_handle(
+      request.topic, facts.broker, wish_of(properties, now).due, result.sent.unique_key);
   const auto wanted = send_options_of(properties);
   batch.producer_group.value = request.producer_group;
   batch.queue = request.queue;
@@ -233,10 +238,22 @@ caf::expected<translated_send> prepare_send(const decoded_send& request, const s
   return result;
 }
 
+std::string recall_handle_of(const sent_messages& sent, const send_receipt& receipt,
+                             const session_facts& facts) {
+  if (receipt.messages.empty() || sent.recall_handle.empty()) return sent.recall_handle;
+  const auto& first = receipt.messages.front();
+  if (first.due == 0) return {};
+  const auto words = from_base64(sent.recall_handle).value();
+  const auto topic = words.find(' ') + 1;
+  return make_recall_handle(words.substr(topic, words.find(' ', topic) - topic),
+                            first.broker.value.empty() ? facts.broker : first.broker.value,
+                            first.due, first.first_id.empty() ? sent.unique_key : first.first_id);
+}
+
 caf::expected<recall_message> prepare_recall(std::string_view topic, std::string_view handle,
                                              const session_facts& facts) {
   const auto words = from_base64(handle);
-  const auto prefix = recall_prefix(topic, facts);
+  const auto prefix = recall_prefix(topic, facts.broker);
   if (topic.empty() || !words || !words->starts_with(prefix) || words->rfind(' ') < prefix.size())
     return make_error(errc::invalid_parameter, "the handle does not belong to a message of topic "
                                                  + std::string{topic} + " on broker "

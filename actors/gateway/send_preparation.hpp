@@ -15,6 +15,7 @@
 
 namespace cafmq {
 struct recall_message;
+struct send_receipt;
 } // namespace cafmq
 
 namespace cafmq::gateway {
@@ -29,6 +30,7 @@ struct sent_messages {
   wall_time_ms born_timestamp = 0;
   std::size_t topic_hash = 0;
   bool is_records = false; ///< the request had `remoting::records_field`
+  bool is_from_cafmq = false;
 };
 
 /// What a client changes when it repeats a send.
@@ -55,6 +57,7 @@ struct decoded_message {
   std::string_view body;
   std::string_view properties; ///< an encoded block
   std::int32_t flag = 0;
+  wall_time_ms born_timestamp = 0; ///< 0: that of its request
 };
 
 /// A send request of any protocol. The views point into the request.
@@ -79,6 +82,10 @@ struct decoded_send {
 /// delayed message.
 caf::expected<translated_send> prepare_send(const decoded_send& request, const session_facts& facts,
                                             unique_key_source& keys, wall_time_ms now);
+
+/// That of `sent`; or of its first copy, which can be another timer on another broker, or none.
+std::string recall_handle_of(const sent_messages& sent, const send_receipt& receipt,
+                             const session_facts& facts);
 
 /// The recall for a `recall_handle`. Error: invalid_parameter, if it is not of this topic and
 /// broker.

@@ -8,6 +8,7 @@
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/errors.hpp"
 #include "messages/lite.hpp"
 #include "messages/message.hpp"
@@ -17,6 +18,14 @@ namespace cafmq {
 std::string_view order_key_in(std::string_view properties) {
   const auto group = find_property(properties, property::sharding_key);
   return group.empty() ? find_property(properties, lite_topic_property) : group;
+}
+
+std::int32_t home_hash_of(std::string_view properties) {
+  auto timer = find_property(properties, "TIMER_DEL_UNIQKEY");
+  if (timer.empty() || !find_property(properties, property::deduplication_key).empty())
+    return java_hash(deduplication_key_in(properties));
+  timer.remove_prefix(timer.rfind('+') + 1); // it can begin with its topic
+  return java_hash(timer);
 }
 
 std::int64_t index_of_key(std::int32_t key_hash, std::int64_t count) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "config/broker_config.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/message.hpp"
@@ -20,9 +21,9 @@ constexpr std::string_view benchmark_topic = "BenchmarkTest";
 constexpr std::string_view offset_moved_topic = "OFFSET_MOVED_EVENT";
 constexpr std::string_view system_prefix = "rmq_sys_";
 
-constexpr std::array closed_topics{schedule_topic, half_topic,        half_ends_topic,
-                                   parked_topic,   self_test_topic,   offset_moved_topic,
-                                   timer_topic,    timer_marks_topic, metadata_topic};
+constexpr std::array closed_topics{
+  schedule_topic,     half_topic,  half_ends_topic,   parked_topic,   self_test_topic,
+  offset_moved_topic, timer_topic, timer_marks_topic, metadata_topic, repeats_topic};
 
 constexpr std::int32_t benchmark_queues = 1'024;
 constexpr std::int32_t auto_create_key_queues = 8;
@@ -92,6 +93,7 @@ std::vector<topic_config> system_topics(const broker_config& config) {
     make_topic(trace_topic, 1),
     make_topic(timer_topic, 1),
     make_topic(timer_marks_topic, 1),
+    make_topic(repeats_topic, 1),
     make_topic(metadata_topic, 1, 0), // closed to clients
   };
   if (config.auto_create_topic_enable)

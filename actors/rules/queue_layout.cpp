@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "messages/codec/record.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
@@ -66,7 +67,8 @@ std::vector<queue_route> queues_of(const queue_layout& layout) {
 bool needs_layout(const topic_config& topic) {
   const auto type = type_of(topic);
   return type == message_type::fifo || type == message_type::lite
-         || topic.attributes.contains(static_mapping_attribute);
+         || topic.attributes.contains(static_mapping_attribute)
+         || topic.attributes.contains(deduplication_attribute);
 }
 
 bool has_layout(const topic_config& topic) {

@@ -34,7 +34,7 @@ std::int64_t fingerprint_of(const queue_layout& layout);
 /// Its write queues, sorted by broker.
 std::vector<queue_route> queues_of(const queue_layout& layout);
 
-/// FIFO, lite and static topics have a layout from their creation on.
+/// FIFO, lite, static and deduplicating topics have a layout from their creation on.
 bool needs_layout(const topic_config& topic);
 /// Any other topic gets one with the first send that names a message group, and keeps it.
 bool has_layout(const topic_config& topic);

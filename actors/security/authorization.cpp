@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <type_traits>
 
 #include "actors/security/message_access.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
@@ -111,6 +113,16 @@ constexpr bool is_enforced(request_receiver to, request_senders from, std::strin
   return to != request_receiver::name_server || permission == "on_cluster(may_update)";
 }
 
+/// A query for the notes of repeats needs no permission, like one in all topics: its response has
+/// only those of the topics that the user may read.
+template <class Request>
+bool is_checked_by_record([[maybe_unused]] const Request& request) {
+  if constexpr (std::is_same_v<Request, query_messages>)
+    return request.topic.value == repeats_topic;
+  else
+    return false;
+}
+
 /// Every user may write traces, and reply to a request.
 bool is_open_to_all(const access_need& need, std::string_view cluster) {
   constexpr std::string_view kind = "Topic:";
@@ -124,8 +136,9 @@ bool is_open_to_all(const access_need& need, std::string_view cluster) {
 
 #define CAFMQ_NEEDS(name, reply, to, how, from, permission)                                        \
   static_assert(is_enforced(request_receiver::to, request_senders::from, #permission));            \
-  CAFMQ_IF_SENT_BY_##from(                                                                         \
-    access_needs needs_of([[maybe_unused]] const name& x) { return permission; })
+  CAFMQ_IF_SENT_BY_##from(access_needs needs_of(const name& x) {                                   \
+    return is_checked_by_record(x) ? nothing() : (permission);                                     \
+  })
 CAFMQ_REQUESTS(CAFMQ_NEEDS)
 #undef CAFMQ_NEEDS
 

@@ -15,9 +15,10 @@ std::string encode_layout_record(const layout_record& record) {
   for (const auto& one : record.barriers)
     barriers.push_back(
       {{"version", one.version}, {"offsets", one.offsets}, {"holders", one.holders}});
-  const nlohmann::json all{
+  nlohmann::json all{
     {"broker", record.broker},    {"topicCreated", record.topic_created},   {"shares", shares},
     {"agreed", record.is_agreed}, {"hash", record.has_former_hash ? 1 : 2}, {"barriers", barriers}};
+  if (record.keys_until > 0) all["keysUntil"] = record.keys_until;
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -31,6 +32,7 @@ layout_record decode_layout_record(std::string_view text) try {
   layout_record result{all.at("broker").get<std::string>(), number(all.at("topicCreated"))};
   result.is_agreed = all.at("agreed").get<bool>();
   result.has_former_hash = !all.contains("hash") || number(all.at("hash")) < 2;
+  if (all.contains("keysUntil")) result.keys_until = number(all.at("keysUntil"));
   for (const auto& one : all.at("shares").items())
     result.layout[{one.key()}] = {
       number(one.value().at("revision"), revision_max),

@@ -34,6 +34,8 @@ struct layout_record {
   std::vector<layout_barrier> barriers{}; ///< oldest first
   /// Release 1.x has stored it. Its gRPC producers had another hash, so a barrier must follow.
   bool has_former_hash = false;
+  /// Until then, a deduplication key can be at the home that an earlier layout gave it.
+  wall_time_ms keys_until = 0;
 
   bool operator==(const layout_record&) const = default;
 };

@@ -276,6 +276,8 @@ std::int32_t stamp_record(std::span<std::uint8_t> bytes, const record_stamp& sta
   const auto at_store_timestamp = record_layout{flags}.at_store_timestamp();
   auto body_length = static_cast<std::size_t>(load_big_endian<std::int32_t>(to + at_body - 4));
   store_big_endian(to + at_crc, masked_crc32({to + at_body, body_length}));
+  if (stamp.repeat_mark)
+    store_big_endian(to + at_sys_flag, (flags & ~sys_flag::repeat_mark_mask) | *stamp.repeat_mark);
   store_big_endian(to + at_queue_id, stamp.queue.value);
   store_big_endian(to + at_queue_offset, stamp.offset.value);
   store_big_endian(to + at_position, stamp.position.value);

@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,7 @@ inline constexpr std::int32_t need_unwrap = 1 << 6;      ///< the body is a batc
 inline constexpr std::int32_t inner_batch = 1 << 7;      ///< one record, many offsets (RocketMQ 5)
 inline constexpr std::int32_t compression_mask = 7 << 8; ///< 0 or 3 zlib, 1 LZ4, 2 Zstandard
 inline constexpr int compression_shift = 8;
+inline constexpr std::int32_t repeat_mark_mask = 0x7FFF << 16; ///< ours: repeat_records.hpp
 } // namespace sys_flag
 
 /// An address in a record: 4 or 16 bytes in network order, and a port.
@@ -163,6 +165,7 @@ struct record_stamp {
   wall_time_ms store_timestamp = 0;
   std::uint32_t store_address = 0; ///< IPv4, host order
   std::int32_t store_port = 0;
+  std::optional<std::int32_t> repeat_mark{}; ///< its bits of the system flag; nullopt: they stay
 };
 
 /// Fills in what a draft leaves open, body CRC included, and returns the record's size.

@@ -19,6 +19,8 @@ namespace cafmq::remoting {
 inline constexpr std::string_view repeated_field = "repeated";
 /// Likewise `send_batch::layout`.
 inline constexpr std::string_view layout_field = "layout";
+/// In the response to a send: the body is its `send_receipt`, which lists the messages.
+inline constexpr std::string_view receipt_field = "receipt";
 /// In a heartbeat: its producer groups that cannot answer transaction checks, each between commas.
 inline constexpr std::string_view without_checker_field = "groupsWithoutChecker";
 

@@ -246,11 +246,11 @@ duty_keeper_maker(const broker_config& config, site_coordinator_parts parts) {
   };
 }
 
-auto drain_maker(light_sources light) {
-  return [light = std::move(light)](caf::actor_system& system, const broker_config& config,
-                                    local_broker_handle host, connector_handle connector,
-                                    drain_scope scope) {
-    return spawn_drain(system, config, std::move(host), std::move(connector), scope, light);
+auto drain_maker(drain_sources sources) {
+  return [sources = std::move(sources)](caf::actor_system& system, const broker_config& config,
+                                        local_broker_handle host, connector_handle connector,
+                                        drain_scope scope) {
+    return spawn_drain(system, config, std::move(host), std::move(connector), scope, sources);
   };
 }
 
@@ -402,6 +402,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   };
   const auto past = past_of(view);
   const auto counters = ports.counters ? ports.counters : std::make_shared<broker_counters>();
+  counters->keys = store->repeats().shared();
   if (compares_with_peers(config)) counters->peers.post({true, ports.clock(), ports.clock(), {}});
   const auto lease = std::make_shared<write_lease>();
   cold_reader_ = spawn_cold_reader(
@@ -483,7 +484,7 @@ void broker_assembly::start(caf::actor_system& system, const std::shared_ptr<mes
   parts.make_delays = {delay_maker(config, view, parts, owned_),
                        timer_maker(config, view, parts, owned_)};
   parts.make_transactions = transactions_maker(config, view, parts, ports.disk_home, owned_);
-  parts.make_drain = drain_maker({metadata_store_, config.store.enable_lmq ? view : nullptr});
+  parts.make_drain = drain_maker({metadata_store_, view, counters->keys});
   broker_ = spawn_broker(system, config, std::move(parts));
   healer_ = spawn_log_healer(
     system, {view, commit_log_, ports.connector, cold_reader_, broker_, loaded.identity.members});

@@ -18,6 +18,8 @@ namespace cafmq {
 namespace {
 
 constexpr std::chrono::seconds peer_request_limit{2};
+/// Failures that are further apart have different causes.
+constexpr std::chrono::seconds failure_gap_max{5};
 
 } // namespace
 
@@ -171,15 +173,58 @@ void broker_peers::forward(const broker_name& broker, const send_batch& batch,
   const auto address = route != brokers_.end() && route->addresses.contains(0)
                          ? route->addresses.at(0)
                          : std::string{};
-  ask_peer<send_receipt>(broker, batch, [=](caf::expected<send_receipt> receipt) {
-    if (const auto colon = address.rfind(':'); receipt && colon != std::string::npos) {
-      const auto host = std::string_view{address}.substr(0, colon);
-      if (!parse_ipv4(host, receipt->store_address))
-        receipt->store_address = reserved_address_of(host);
-      std::from_chars(&address[colon + 1], address.data() + address.size(), receipt->store_port);
-    }
-    then(receipt);
+  ask_peer<send_receipt>(
+    broker, batch, [=, this, topic = batch.topic](caf::expected<send_receipt> receipt) {
+      if (receipt)
+        failures_.erase(broker);
+      else if (is_unreachable(receipt.error()) && !is_layout_error(receipt.error()))
+        note_failure(broker, topic);
+      if (const auto colon = address.rfind(':'); receipt && colon != std::string::npos) {
+        const auto host = std::string_view{address}.substr(0, colon);
+        if (!parse_ipv4(host, receipt->store_address))
+          receipt->store_address = reserved_address_of(host);
+        std::from_chars(&address[colon + 1], address.data() + address.size(), receipt->store_port);
+      }
+      if (receipt)
+        for (auto& one : receipt->messages)
+          if (one.broker.value.empty()) {
+            one.broker = broker;
+            one.store_address = receipt->store_address;
+            one.store_port = receipt->store_port;
+          }
+      then(receipt);
+    });
+}
+
+void broker_peers::forward(
+  const broker_name& broker, const end_transactions& decisions,
+  const std::function<void(const caf::expected<transactions_ended>&)>& then) {
+  ask_peer<transactions_ended>(broker, decisions, then);
+}
+
+bool broker_peers::is_unreachable(const caf::error& why) {
+  const auto code = code_of(why);
+  return why.category() != error_category || code == errc::is_slave
+         || code == errc::broker_not_exist || code == errc::service_not_available;
+}
+
+void broker_peers::note_failure(const broker_name& broker, const topic_name& topic) {
+  constexpr std::chrono::milliseconds look_up_interval{50};
+  const auto now = broker_.now();
+  auto& run = failures_.try_emplace(broker, failure_run{now, now}).first->second;
+  if (now - run.last > failure_gap_max) run.first = now;
+  run.last = now;
+  if (now < next_look_up_) return;
+  next_look_up_ = now + look_up_interval;
+  look_up(topic, [this](const caf::expected<std::set<broker_name>>& found) {
+    if (!found) use_next_name_server();
   });
+}
+
+bool broker_peers::is_failing(const broker_name& broker) const {
+  const auto run = failures_.find(broker);
+  return run != failures_.end() && run->second.last - run->second.first >= peer_request_limit
+         && broker_.now() - run->second.last <= failure_gap_max;
 }
 
 void broker_peers::ask_for_layouts(const std::set<broker_name>& brokers, const get_layout& request,

@@ -14,6 +14,7 @@
 #include "messages/ordering.hpp"
 #include "messages/producing.hpp"
 #include "messages/send_receipt.hpp"
+#include "messages/transactions.hpp"
 
 namespace cafmq {
 
@@ -45,9 +46,16 @@ public:
 
   void ask_for_layouts(const std::set<broker_name>& brokers, const get_layout& request,
                        const std::function<void(const layout_reports&)>& then);
-  /// The receipt has the address of that broker's master.
+  /// The receipt has the address of that broker's master, and its messages also have the name.
+  /// After a failure, the address is looked up again.
   void forward(const broker_name& broker, const send_batch& batch,
                const std::function<void(const caf::expected<send_receipt>&)>& then);
+  void forward(const broker_name& broker, const end_transactions& decisions,
+               const std::function<void(const caf::expected<transactions_ended>&)>& then);
+  /// Whether this error of `forward` can end with a new master or a new layout.
+  static bool is_unreachable(const caf::error& why);
+  /// Whether forwarded sends have failed like that for longer than an election usually takes.
+  bool is_failing(const broker_name& broker) const;
   /// Of the other brokers that respond.
   void ask_for_demands(const group_name& group,
                        const std::function<void(const std::vector<std::int64_t>&)>& then);
@@ -57,7 +65,13 @@ public:
 private:
   using on_link = std::function<void(const caf::expected<broker_link>&)>;
 
+  struct failure_run {
+    caf::actor_clock::time_point first;
+    caf::actor_clock::time_point last;
+  };
+
   void link_to(const std::string& address, const on_link& then);
+  void note_failure(const broker_name& broker, const topic_name& topic);
   /// The master, or for a group the replica that serves it.
   template <class Reply, class Request>
   void ask_peer(const broker_name& broker, const Request& request,
@@ -71,6 +85,8 @@ private:
   std::vector<missing_broker> missing_;      ///< likewise
   std::map<std::string, broker_link> links_; ///< by address
   std::map<std::string, std::vector<on_link>> dials_;
+  std::map<broker_name, failure_run> failures_;
+  caf::actor_clock::time_point next_look_up_{}; ///< after a failure
 };
 
 } // namespace cafmq

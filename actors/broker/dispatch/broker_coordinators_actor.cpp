@@ -167,9 +167,7 @@ layout_ports ports_for_layouts(pointer self) {
     revoke_reads(self->state, topic);
     end_pulls_in(self, topic, {0}, {});
   };
-  ports.store = [=](local_send& batch, caf::typed_response_promise<send_receipt> promise) {
-    take_held(self, batch, std::move(promise));
-  };
+  ports.store = [=](local_send& batch, const send_responder& to) { take_held(self, batch, to); };
   ports.holders_of = [=](const get_unfinished& one) { return self->state.lanes->holders_of(one); };
   ports.first_unfinished = [=](const group_name& group, const client_id& member,
                                const local_queue& queue) {

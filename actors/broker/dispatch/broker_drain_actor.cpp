@@ -14,6 +14,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/group_json.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/compaction.hpp"
 #include "messages/names.hpp"
 
@@ -135,10 +136,11 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
   const auto* known = broker.topics->find_open(topic);
   batch.is_key_copy = known != nullptr && is_compacted(*known);
   if (batch.queue.value < 0
-      || (!is_timer && !batch.is_key_copy && !is_retry_topic(topic)
+      || (!is_timer && topic.value != repeats_topic && !batch.is_key_copy && !is_retry_topic(topic)
           && !is_dead_letter_topic(topic)))
-    return make_error(errc::no_permission,
-                      "only timers, retries, dead letters and compacted topics can be moved");
+    return make_error(
+      errc::no_permission,
+      "only timers, retries, dead letters, deduplication keys and compacted topics can be moved");
   if (is_timer) tell_used(self, timer_level);
   auto promise = self->make_response_promise<send_receipt>();
   if (known != nullptr) {

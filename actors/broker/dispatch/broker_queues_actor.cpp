@@ -23,6 +23,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "messages/storing.hpp"
@@ -51,6 +52,10 @@ namespace {
 /// With the tick of the broker this ends before a client gives up a send (3 s).
 constexpr std::chrono::milliseconds held_send_limit{2'000};
 
+void drop_oneway(const caf::error& why) {
+  log::debug("oneway-dropped", "a one-way send was dropped: ", sentence(why));
+}
+
 /// Error: system_busy.
 caf::error take_room(const state& broker, local_send& batch) {
   const auto& gauge = broker.parts.gauge;
@@ -65,6 +70,17 @@ caf::error take_room(const state& broker, local_send& batch) {
 caf::error check_door(pointer self, local_send& batch) {
   const auto& broker = self->state;
   if (auto refused = check_duty(broker, service::storing)) return refused;
+  batch.refusal = caf::error{};
+  if (batch.only_finds || batch.repeated) {
+    const auto* topic =
+      is_open_to_clients(batch.topic) ? broker.topics->find_open(batch.topic) : nullptr;
+    if (batch.only_finds)
+      return topic != nullptr ? caf::error{} : make_error(errc::topic_not_exist);
+    // D12: a broker that accepts no sends any more can have stored an earlier attempt.
+    if (topic != nullptr && batch.layout == 0 && !batch.key_hash)
+      batch.refusal = check_writable(broker.config, *topic);
+    if (batch.refusal) return {};
+  }
   // The message groups of a closed broker have moved, so their senders must choose again.
   if (batch.layout != 0 && (broker.config.broker_permission & permission::write) == 0)
     if (auto outdated = broker.layouts->place(batch)) return outdated;
@@ -93,18 +109,29 @@ caf::error place_by_content(const topic_config& topic, local_send& batch) {
 caf::expected<message_queue_handle> admit(pointer self, const topic_config& topic,
                                           local_send& batch) {
   auto& broker = self->state;
-  const auto wrong_type = check_type(topic, batch);
-  if (auto refused = wrong_type ? caf::error{} : broker.layouts->place(batch)) return refused;
-  if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
-  if (wrong_type) return wrong_type;
   batch.is_key_copy = batch.producer_group.value == key_copy_group && is_compacted(topic);
-  if (auto refused = place_by_content(topic, batch)) return refused;
+  const bool is_resent = batch.is_key_copy || batch.producer_group.value == tools_group;
+  batch.key_window = is_resent ? std::chrono::seconds{} : deduplication_window_of(topic);
+  batch.lists_messages |= batch.key_layout != 0;
+  const bool stores_nothing = batch.only_finds || batch.refusal;
+  if (stores_nothing) {
+    if (batch.queue.value < 0
+        || batch.queue.value >= std::max(topic.read_queues, topic.write_queues))
+      batch.queue = {};
+  } else {
+    const auto wrong_type = check_type(topic, batch);
+    if (auto refused = wrong_type ? caf::error{} : broker.layouts->place(batch)) return refused;
+    if (auto refused = check_send_topic(broker.config, topic, batch)) return refused;
+    if (wrong_type) return wrong_type;
+    if (auto deferred = broker.layouts->check_peers(batch)) return deferred;
+    if (auto refused = place_by_content(topic, batch)) return refused;
+  }
   auto& quotas = broker.queues->quotas;
   quotas.configure(broker.config);
   const auto now = self->clock().now();
   const send_cost cost{topic.topic.value, batch.user, batch.count, std::ssize(batch.drafts.span())};
   // D12: a refusal would leave the sender of a repeated batch in doubt.
-  if (!batch.repeated)
+  if (!batch.repeated && !stores_nothing)
     if (auto refused = quotas.check(cost, now)) return refused;
   if (!batch.charge)
     if (auto refused = take_room(broker, batch)) return refused;
@@ -117,11 +144,11 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   if (batch.size_limit_bytes > 0) batch.limited_topic = topic.topic;
   // RocketMQ's clients send retries and dead letters this way, too, and do not read the status.
   batch.needs_replicas = is_retry_topic(topic.topic) || is_dead_letter_topic(topic.topic);
-  if (is_reply_topic(topic.topic, broker.config))
+  if (!stores_nothing && is_reply_topic(topic.topic, broker.config))
     self->state.groups->producers().pass_replies(batch);
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
-  quotas.charge(cost, now);
+  if (!stores_nothing) quotas.charge(cost, now);
   const bool is_put_off = batch.topic != topic.topic;
   return queue_actor(self, is_put_off ? *broker.topics->table().find(batch.topic) : topic,
                      batch.queue);
@@ -142,6 +169,7 @@ caf::expected<message_queue_handle> admit_due(pointer self, local_send& batch) {
   const auto [fewer, more] = std::minmax(topic->read_queues, topic->write_queues);
   batch.queue.value %= std::max(fewer > 0 ? fewer : more, 1);
   batch.was_accepted = true;
+  if (batch.type == message_type::transaction) batch.key_window = deduplication_window_of(*topic);
   batch.taken = self->clock().now();
   if (auto refused = take_room(broker, batch)) return refused;
   return queue_actor(self, *topic, batch.queue);
@@ -183,7 +211,7 @@ bool is_from_another_store(const local_send& batch) {
              && (batch.half || batch.producer_group.value == tools_group));
 }
 
-void respond_when_synced(pointer self, const send_receipt& receipt, send_promise promise) {
+void respond_when_synced(pointer self, const send_receipt& receipt, send_responder promise) {
   make_request(self, self->state.parts.commit_log, caf::infinite, sync_log{})
     .then([=](const log_synced&) mutable { promise.deliver(receipt); },
           [=](const caf::error& why) mutable {
@@ -194,12 +222,12 @@ void respond_when_synced(pointer self, const send_receipt& receipt, send_promise
 }
 
 void store_and_respond(pointer self, const message_queue_handle& queue, local_send& batch,
-                       receipt_steps steps, send_promise promise) {
+                       receipt_steps steps, send_responder promise) {
   const auto place = batch.queue;
   make_request(self, queue, caf::infinite, std::move(batch))
     .then(
       [=](send_receipt receipt) mutable {
-        if (steps.names_queue) receipt.queue = place;
+        if (steps.names_queue && receipt.messages.empty()) receipt.queue = place;
         if (steps.syncs) return respond_when_synced(self, receipt, promise);
         promise.deliver(receipt);
       },
@@ -207,23 +235,23 @@ void store_and_respond(pointer self, const message_queue_handle& queue, local_se
 }
 
 /// The batch goes to its queue, with the promise to answer it, or is refused.
-auto answer_with(pointer self, send_promise promise) {
+auto answer_with(pointer self, send_responder promise) {
   return [self, promise](local_send& waited, caf::expected<message_queue_handle> queue) mutable {
     if (!queue) {
       auto why = queue.error();
       if (is_layout_error(why) && !waited.charge)
         if (auto refused = take_room(self->state, waited)) why = refused;
-      if (is_layout_error(why))
-        self->state.layouts->defer(std::move(waited), promise, why);
+      if (is_layout_error(why) && promise.sender() != nullptr)
+        self->state.layouts->defer(std::move(waited), *promise.sender(), why);
       else
         promise.deliver(why);
       return;
     }
     const receipt_steps steps{waited.is_placed, is_from_another_store(waited)};
-    if (steps.any())
+    if (steps.any() || promise.sender() == nullptr)
       store_and_respond(self, *queue, waited, steps, promise);
     else
-      promise.delegate(*queue, std::move(waited));
+      promise.sender()->delegate(*queue, std::move(waited));
   };
 }
 
@@ -281,16 +309,16 @@ caf::result<send_receipt> take_send(pointer self, local_send& batch) {
     if (queue && !batch.is_placed && !is_from_another_store(batch))
       return self->delegate(*queue, std::move(batch));
     auto placed = self->make_response_promise<send_receipt>();
-    answer_with(self, placed)(batch, std::move(queue));
+    answer_with(self, send_responder{placed})(batch, std::move(queue));
     return placed;
   }
   auto promise = self->make_response_promise<send_receipt>();
-  if (auto refused = create_and_send(self, batch, answer_with(self, promise)))
+  if (auto refused = create_and_send(self, batch, answer_with(self, send_responder{promise})))
     promise.deliver(refused);
   return promise;
 }
 
-void take_held(pointer self, local_send& batch, send_promise promise) {
+void take_held(pointer self, local_send& batch, send_responder promise) {
   auto& broker = self->state;
   auto go_on = answer_with(self, promise);
   auto refused = check_door(self, batch);
@@ -304,6 +332,11 @@ void take_oneway(pointer self, local_oneway& oneway) {
   auto& broker = self->state;
   auto& batch = oneway.batch;
   batch.charge.reset();
+  // Only a send with a response finds the home of its key, and its first copy.
+  if (const auto* topic = broker.topics->find_open(batch.topic);
+      topic != nullptr && deduplication_window_of(*topic).count() > 0)
+    return make_request(self, local_broker_handle{self}, caf::infinite, std::move(batch))
+      .then([](const send_receipt&) {}, [](const caf::error& why) { drop_oneway(why); });
   const auto is_held = must_hold(broker, batch);
   auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(self, batch);
   if (!refused && !is_held) {
@@ -320,7 +353,7 @@ void take_oneway(pointer self, local_oneway& oneway) {
         });
     }
   }
-  if (refused) log::debug("oneway-dropped", "a one-way send was dropped: ", sentence(refused));
+  if (refused) drop_oneway(refused);
 }
 
 caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
@@ -334,7 +367,7 @@ void take_moved(pointer self, local_send& batch, send_promise promise) {
   if (auto refused = check_duty(self->state, service::storing))
     promise.deliver(std::move(refused));
   else if (const auto queue = admit_due(self, batch))
-    store_and_respond(self, *queue, batch, {.syncs = true}, promise);
+    store_and_respond(self, *queue, batch, {.syncs = true}, send_responder{promise});
   else
     promise.deliver(queue.error());
 }
@@ -392,7 +425,7 @@ void release_sends(pointer self) {
   for (auto& [batch, promise, since] : std::exchange(self->state.queues->held, {})) {
     batch.charge.reset();
     if (promise) {
-      take_held(self, batch, *promise);
+      take_held(self, batch, send_responder{*promise});
     } else {
       local_oneway oneway{std::move(batch)};
       take_oneway(self, oneway);

@@ -11,7 +11,7 @@ std::shared_ptr<queue_desk> make_queue_desk();
 
 caf::result<send_receipt> take_send(pointer self, local_send& batch);
 /// A send that has waited, for a handover or for its layout.
-void take_held(pointer self, local_send& batch, caf::typed_response_promise<send_receipt> promise);
+void take_held(pointer self, local_send& batch, send_responder promise);
 void take_oneway(pointer self, local_oneway& oneway);
 /// A delayed message goes to its own queue. If that is gone, another queue of its topic gets it.
 caf::result<send_receipt> take_due(pointer self, deliver_due& due);

@@ -113,6 +113,7 @@ caf::error no_transactions(const state& broker) {
 } // namespace
 
 caf::result<transactions_ended> take_endings(pointer self, local_decisions& request) {
+  if (auto forwarded = self->state.layouts->forward(request)) return std::move(*forwarded);
   const auto& ends = self->state.transactions->ends;
   if (!ends) return no_transactions(self->state);
   auto promise = self->make_response_promise<transactions_ended>();

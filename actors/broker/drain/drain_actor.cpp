@@ -5,6 +5,7 @@
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/codec/repeat_records.hpp"
 
 namespace cafmq {
 
@@ -28,7 +29,7 @@ void move_to_target(pointer self, adopt_messages moved,
                     const std::function<void(const caf::error&)>& then,
                     std::optional<std::chrono::seconds> limit) {
   moved.batch.repeated = true;
-  const auto count = moved.batch.count;
+  const auto count = moved.batch.topic.value == repeats_topic ? 0 : moved.batch.count; // messages
   const unreplicated_move stored{self->state.target, self->state.target_epoch,
                                  limit ? self->clock().now() + *limit
                                        : caf::actor_clock::time_point::max(),
@@ -97,12 +98,13 @@ void begin_round(pointer self) {
 
 inbox::behavior_type drain_actor(pointer self, const broker_config& config,
                                  local_broker_handle host, connector_handle connector,
-                                 drain_scope scope, light_sources light) {
+                                 drain_scope scope, drain_sources sources) {
   make_safe(self);
   auto& state = self->state;
   state.config = config;
   state.scope = scope;
-  state.light = std::move(light);
+  state.keys = {sources.store, sources.keys, config};
+  state.sources = std::move(sources);
   state.host = std::move(host);
   state.connector = std::move(connector);
   state.status = {.phase = drain_phase::preparing, .target = {config.drain_to}};
@@ -119,6 +121,7 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config,
   return {
     [=](check_move) { watch_rest_of_move(self); },
     [=](deliver_due& timers) { return pass_on(self, timers); },
+    [](const posted_task& task) { task.run(); },
     [=](next_round) { begin_round(self); },
     [=](check_replication) { ask_for_replication(self); },
   };
@@ -130,9 +133,9 @@ inbox::behavior_type drain_actor(pointer self, const broker_config& config,
 
 drain_handle spawn_drain(caf::actor_system& system, const broker_config& config,
                          local_broker_handle host, connector_handle connector, drain_scope scope,
-                         light_sources light) {
+                         drain_sources sources) {
   return system.spawn(draining::drain_actor, config, std::move(host), std::move(connector), scope,
-                      std::move(light));
+                      std::move(sources));
 }
 
 } // namespace cafmq

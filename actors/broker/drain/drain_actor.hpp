@@ -14,18 +14,21 @@ class actor_system;
 
 namespace cafmq {
 
+class held_keys;
 class store_view;
 
-/// Light queues are in no list, and light groups have no lag, so a drain reads the stores.
-struct light_sources {
+/// Light queues and deduplication keys are in no list, and light groups have no lag, so a drain
+/// reads the stores.
+struct drain_sources {
   metadata_store_handle metadata_store{};
-  std::shared_ptr<const store_view> store{}; ///< null: the broker has no light queues
+  std::shared_ptr<const store_view> store{};
+  std::shared_ptr<const held_keys> keys{};
 };
 
 /// Starts the actor that drains a master into `config.drain_to`. It keeps nothing on disk but
 /// brokerPermission: after a restart or a failover another one finds what is left.
 drain_handle spawn_drain(caf::actor_system& system, const broker_config& config,
                          local_broker_handle host, connector_handle connector,
-                         drain_scope scope = drain_scope::everything, light_sources light = {});
+                         drain_scope scope = drain_scope::everything, drain_sources sources = {});
 
 } // namespace cafmq

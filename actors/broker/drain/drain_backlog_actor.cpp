@@ -74,6 +74,24 @@ std::vector<group_queue_to_move> queues_to_move(const topic_configs& all,
   return result;
 }
 
+/// Gives the target the deduplication keys. Each part begins from the mailbox.
+struct key_move {
+  pointer drain;
+  step then;
+
+  void operator()() const {
+    if (drain->state.keys.is_done()) return then();
+    auto next = drain->state.keys.read();
+    if (!next) return end_round(drain, sentence(next.error()));
+    const auto go_on = [*this, position = next->next](const caf::error& why) {
+      if (why) return end_round(drain, sentence(why));
+      drain->state.keys.advance(position);
+      drain->send(drain, posted_task{*this});
+    };
+    next->batch.count > 0 ? move_to_target(drain, {std::move(next->batch)}, go_on) : go_on({});
+  }
+};
+
 using parked_set = std::shared_ptr<std::set<queue_offset>>;
 
 void count_parked(pointer self, queue_offset from, const parked_set& open, const step& then) {
@@ -128,10 +146,10 @@ void count_unread(pointer self, const topic_configs& all, const shared_descripti
     then();
   };
   const step add_light = [=] {
-    const auto& light = self->state.light;
-    if (!light.store) return finish();
-    ask(self, light.metadata_store, get_all_progress{}, [=](const all_progress& progress) {
-      add_unread_light(*self->state.light.store, progress.groups, *unread);
+    const auto& sources = self->state.sources;
+    if (!sources.store || !self->state.config.store.enable_lmq) return finish();
+    ask(self, sources.metadata_store, get_all_progress{}, [=](const all_progress& progress) {
+      add_unread_light(*self->state.sources.store, progress.groups, *unread);
       finish();
     });
   };
@@ -195,7 +213,9 @@ void work_off_backlog(pointer self, const step& then) {
         in_turn(
           queues_to_move(all, groups),
           [=](const group_queue_to_move& one, const step& next) { move_queue(self, one, next); },
-          [=] { copy_keys(self, kind, describe); });
+          [=] { copy_keys(self, kind, [=] {
+                  key_move{self, describe}();
+                }); });
       });
     });
   });

@@ -11,6 +11,8 @@
 
 #include "actors/broker/context/cluster_lookup_actor.hpp"
 #include "actors/broker/drain/drain_actor.hpp"
+#include "actors/broker/drain/key_mover.hpp"
+#include "actors/broker/protocol/job_messages.hpp"
 #include "actors/rules/confirmation.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/drain_rules.hpp"
@@ -39,8 +41,8 @@ struct unreplicated_move {
   std::optional<log_position> end{}; ///< of that log, as first reported after the receipt
 };
 
-using inbox =
-  extended_handle<drain_handle, void(next_round), void(check_replication), void(check_move)>;
+using inbox = extended_handle<drain_handle, void(next_round), void(check_replication),
+                              void(check_move), void(posted_task)>;
 
 struct drain_state {
   static inline const char* name = "drain";
@@ -49,7 +51,8 @@ struct drain_state {
   drain_scope scope = drain_scope::everything;
   local_broker_handle host;
   connector_handle connector;
-  light_sources light;
+  drain_sources sources;
+  key_mover keys;
   broker_handle target;    ///< null: not found yet, or it does not store safely
   std::string target_name; ///< `drain_to`, or the broker that this is drained into
   /// The drained brokers between this one and `target`. They may have taken a timer before.

@@ -232,9 +232,10 @@ caf::result<layout_report> layout_coordinator::report(const get_layout& request)
   // The other broker relies on the layout, and on the progress with which a group has finished.
   const auto respond = [=](const unfinished_messages& found) {
     const auto& groups = found.message_groups;
-    auto deliver = [to = promise,
-                    report =
-                      layout_report{record.layout, !found.empty(), {groups.begin(), groups.end()}}](
+    auto deliver = [to = promise, report = layout_report{record.layout,
+                                                         !found.empty(),
+                                                         {groups.begin(), groups.end()},
+                                                         record.keys_until}](
                      const caf::error& why) mutable { why ? to.deliver(why) : to.deliver(report); };
     if ((is_for_group ? found.may_be_any : topic->is_confirmed)
         || self->broker.duty() == broker_duty::acting)

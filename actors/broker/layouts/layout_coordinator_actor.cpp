@@ -103,6 +103,8 @@ void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layo
       ends.push_back(self->broker.stored_end({topic->name, id}).value);
     auto record = topic->record;
     adopt_layout(record, layout, std::move(ends));
+    record.keys_until =
+      std::max(record.keys_until, self->ports.counters->keys->until(topic->name.value));
     store_layout(self, topic, record);
   };
   topic->is_adopting = true;
@@ -157,6 +159,8 @@ void take_layouts(pointer self, const ordered_pointer& topic, const layout_repor
   if (decision.next != step::agree) return prune_and_end_round(self, topic, decision.problem);
   auto record = topic->record;
   agree_on_layout(record, std::move(decision.holders));
+  for (const auto& [broker, report] : reports)
+    if (report) record.keys_until = std::max(record.keys_until, report->keys_until);
   store_layout(self, topic, record);
 }
 
@@ -269,29 +273,38 @@ std::optional<std::int32_t> key_hash_if_resent(pointer self, const local_send& b
   return java_hash(order_key_in(first.record.properties));
 }
 
-send_place locate_send(pointer self, const local_send& batch) {
-  const auto* config = self->broker.open_topic(batch.topic);
-  if (config == nullptr || (planted(bug::skip_first_layout) && !needs_layout(*config))
-      || (planted(bug::keep_named_queue) && batch.key_hash))
-    return {};
-  const auto topic =
-    config->writable() ? make_ordered(self, batch.topic) : find_ordered(self, batch.topic);
+caf::error outdated_layout(const ordered_topic& topic) {
+  return make_layout_error(
+    "topic " + topic.name.value + " "
+    + (topic.problem.empty() ? "needs a current route; try again" : topic.problem));
+}
+
+layout_in_force find_in_force(pointer self, const topic_name& name) {
+  const auto* config = self->broker.open_topic(name);
+  if (config == nullptr || (planted(bug::skip_first_layout) && !needs_layout(*config))) return {};
+  const auto topic = config->writable() ? make_ordered(self, name) : find_ordered(self, name);
   if (!topic || topic->is_suspended) return {};
   const bool is_stuck = !topic->problem.empty() && topic->idle_rounds == layout_rest_doublings;
-  const bool is_in_force = topic->record.is_agreed && !topic->record.has_former_hash
-                           && !topic->is_adopting
-                           && (is_stuck || topic->site_generation >= self->ports.site_generation());
-  if (is_in_force && batch.key_hash) {
-    auto queue = queue_of_key(batch.topic, topic->queues, *batch.key_hash);
-    if (!queue) return {queue.error()};
-    return {.queue = std::move(*queue), .fingerprint = topic->fingerprint};
-  }
-  if (is_in_force && topic->fingerprint == batch.layout) return {};
+  if (topic->record.is_agreed && !topic->record.has_former_hash && !topic->is_adopting
+      && (is_stuck || topic->site_generation >= self->ports.site_generation()))
+    return {.record = &topic->record, .queues = &topic->queues, .fingerprint = topic->fingerprint};
   want_round(self, topic);
-  return {make_layout_error(
-            "topic " + batch.topic.value + " "
-            + (topic->problem.empty() ? "needs a current route; try again" : topic->problem)),
-          !is_in_force && !is_stuck};
+  return {outdated_layout(*topic), !is_stuck};
+}
+
+send_place locate_send(pointer self, const local_send& batch) {
+  if (planted(bug::keep_named_queue) && batch.key_hash) return {};
+  const auto layout = find_in_force(self, batch.topic);
+  if (layout.record == nullptr) return {layout.problem, layout.may_pass};
+  if (batch.key_hash) {
+    auto queue = queue_of_key(batch.topic, *layout.queues, *batch.key_hash);
+    if (!queue) return {queue.error()};
+    return {.queue = std::move(*queue), .fingerprint = layout.fingerprint};
+  }
+  if (layout.fingerprint == batch.layout) return {};
+  const auto topic = find_ordered(self, batch.topic);
+  want_round(self, topic);
+  return {outdated_layout(*topic)};
 }
 
 } // namespace
@@ -328,17 +341,25 @@ layout_coordinator::layout_coordinator(const broker_context& broker, broker_peer
     : state_(std::make_unique<layouts::coordinator_state>(
       layouts::coordinator_state{broker, peers, std::move(ports)})) {
   auto* const self = state_.get();
-  self->waiting.emplace(
+  const auto compare = [self](const topic_name& name) {
+    if (const auto topic = find_ordered(self, name)) want_round(self, topic);
+  };
+  const auto call_later = [self](std::chrono::milliseconds delay, std::function<void()> then) {
+    layouts::call_later(self, delay, std::move(then));
+  };
+  self->waiting.emplace(broker, peers,
+                        waiting_sends::ports{[self](const local_send& batch) {
+                                               return layouts::locate_send(self, batch);
+                                             },
+                                             [self](local_send& batch, waiting_sends::promise to) {
+                                               self->ports.store(batch,
+                                                                 send_responder{std::move(to)});
+                                             },
+                                             compare, call_later});
+  self->keys.emplace(
     broker, peers,
-    waiting_sends::ports{
-      [self](const local_send& batch) { return layouts::locate_send(self, batch); },
-      self->ports.store,
-      [self](const topic_name& name) {
-        if (const auto topic = find_ordered(self, name)) want_round(self, topic);
-      },
-      [self](std::chrono::milliseconds delay, std::function<void()> then) {
-        layouts::call_later(self, delay, std::move(then));
-      }});
+    key_router::ports{[self](const topic_name& name) { return layouts::find_in_force(self, name); },
+                      self->ports.store, compare, call_later});
 }
 
 layout_coordinator::~layout_coordinator() = default;
@@ -360,6 +381,7 @@ const layout_record* layout_coordinator::record_in_force(const topic_name& name)
 void layout_coordinator::refresh(const topic_name& name) {
   auto* const self = state_.get();
   const auto* config = self->broker.find_topic(name);
+  if (config == nullptr || !config->writable()) self->keys->search().forget(name);
   const auto known = self->topics.find(name);
   // A first layout is not stored before the other brokers have responded.
   if (config != nullptr
@@ -375,6 +397,9 @@ void layout_coordinator::tend() {
   auto* const self = state_.get();
   layouts::check_shares(self);
   layouts::report_layout_problem(self);
+  if (const auto& [role, is_writable, retired] = self->checked_as;
+      role != broker_duty::leading || !is_writable)
+    self->keys->search().forget_routes();
   if (++self->ticks % layouts::ticks_per_comparison != 0 || self->topics.empty()) return;
   auto next = self->topics.upper_bound(self->last_compared);
   if (next == self->topics.end()) next = self->topics.begin();
@@ -393,7 +418,7 @@ caf::error layout_coordinator::place(local_send& batch) {
   }
   const auto found = layouts::locate_send(state_.get(), batch);
   if (found.problem) return found.problem;
-  if (state_->waiting->is_behind(batch)
+  if ((state_->waiting->is_behind(batch) && batch.peers != local_send::peer_check::done)
       || (found.queue && found.queue->broker.value != state_->broker.config().broker_name))
     return make_layout_error("topic " + batch.topic.value
                              + " has earlier sends waiting; try again");
@@ -403,8 +428,28 @@ caf::error layout_coordinator::place(local_send& batch) {
   return {};
 }
 
+caf::error layout_coordinator::check_peers(local_send& batch) {
+  if (batch.peers == local_send::peer_check::done || !state_->keys->is_needed(batch)) return {};
+  batch.peers = local_send::peer_check::needed;
+  return make_layout_error("topic " + batch.topic.value + " needs its other brokers for this send");
+}
+
+std::optional<caf::result<transactions_ended>>
+layout_coordinator::forward(const local_decisions& request) {
+  const auto home = state_->keys->halves().find(request.decisions);
+  if (!home || (request.is_permitted && !request.is_permitted(home->topic))) return std::nullopt;
+  auto promise = state_->broker.promise<transactions_ended>();
+  state_->peers.forward(home->broker, request,
+                        [promise](const caf::expected<transactions_ended>& ended) mutable {
+                          ended ? promise.deliver(*ended) : promise.deliver(ended.error());
+                        });
+  return caf::result<transactions_ended>{promise};
+}
+
 void layout_coordinator::defer(local_send batch, caf::typed_response_promise<send_receipt> promise,
                                const caf::error& why) {
+  if (batch.peers == local_send::peer_check::needed)
+    return state_->keys->add(std::move(batch), std::move(promise));
   state_->waiting->add(std::move(batch), std::move(promise), why);
 }
 

@@ -3,11 +3,14 @@
 #include <caf/result.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "actors/broker/context/broker_peers_actor.hpp"
 #include "actors/broker/protocol/group_messages.hpp"
 #include "actors/broker/protocol/read_messages.hpp"
+#include "actors/broker/protocol/send_responder_actor.hpp"
 #include "actors/broker/shared/load.hpp"
+#include "messages/local_decisions.hpp"
 #include "messages/local_send.hpp"
 #include "messages/send_receipt.hpp"
 
@@ -38,7 +41,7 @@ struct layout_ports {
   /// Also ends the pulls that wait, because they know no barrier.
   std::function<void(const topic_name&)> revoke_reads;
   /// Admits a send that has waited.
-  std::function<void(local_send&, caf::typed_response_promise<send_receipt>)> store;
+  std::function<void(local_send&, const send_responder&)> store;
   /// As `lane_coordinator::holders_of`.
   std::function<std::vector<get_unfinished>(const get_unfinished&)> holders_of;
   /// As `broadcast_tracker::first_unfinished`.
@@ -74,9 +77,14 @@ public:
   /// Checks the layout that the sender has used, or sets the queue by `key_hash`. A layout error if
   /// the send cannot be stored here at once. Pre: its topic is open.
   caf::error place(local_send& batch);
+  /// A layout error if other brokers must store messages of the send, or may have stored them.
+  caf::error check_peers(local_send& batch);
   /// Responds to a send that has got such an error, and has its `charge`.
   void defer(local_send batch, caf::typed_response_promise<send_receipt> promise,
              const caf::error& why);
+
+  /// nullopt: these decisions are not about a half message that went to the home of its key.
+  std::optional<caf::result<transactions_ended>> forward(const local_decisions& request);
 
   caf::result<layout_report> report(const get_layout& request);
   caf::result<unfinished_messages> check(const check_barrier& request);

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "actors/broker/layouts/key_router_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
 #include "actors/broker/layouts/layout_round.hpp"
 #include "actors/broker/layouts/waiting_sends_actor.hpp"
@@ -56,6 +57,7 @@ struct coordinator_state {
   std::map<std::uint64_t, std::function<void()>> reminders{};
   std::uint64_t last_reminder = 0;
   std::optional<waiting_sends> waiting{};
+  std::optional<key_router> keys{};
 };
 using pointer = coordinator_state*;
 

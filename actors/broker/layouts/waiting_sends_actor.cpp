@@ -73,9 +73,7 @@ void waiting_sends::take_response(const line_key& key, const message_queue& queu
     ports_.compare(queue.topic);
     first.to.deliver(make_error(errc::outcome_unknown,
                                 whose + ", and gave no response; the message may be stored"));
-  } else if (const auto code = code_of(why); code == errc::is_slave
-                                             || code == errc::broker_not_exist
-                                             || code == errc::service_not_available) {
+  } else if (broker_peers::is_unreachable(why)) {
     first.problem = make_error(errc::service_not_available, whose + ": " + sentence(why));
     ports_.compare(queue.topic);
     return ports_.call_later(forward_retry_interval, [this, key] { advance(key); });

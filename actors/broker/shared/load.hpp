@@ -10,6 +10,7 @@
 
 #include "actors/broker/shared/finished_pops.hpp"
 #include "actors/broker/shared/group_start_table.hpp"
+#include "actors/broker/shared/held_keys.hpp"
 #include "actors/broker/shared/peer_sync.hpp"
 #include "actors/broker/shared/queue_counts.hpp"
 #include "actors/broker/shared/traffic_table.hpp"
@@ -77,6 +78,8 @@ struct broker_counters {
   std::atomic<bool> may_lack_groups{false};
   report_board<peer_sync> peers;
   group_start_table group_starts;
+  /// The store's. It is set before the broker starts.
+  std::shared_ptr<const held_keys> keys = std::make_shared<held_keys>();
 
   /// Learners may copy what is confirmed, or the whole log of a master that has handed over.
   std::atomic<bool> is_master{false};

@@ -103,10 +103,30 @@ caf::error check_properties(const send_batch& batch) {
 
 } // namespace
 
+namespace {
+
+caf::error check_broker_writable(const broker_config& config) {
+  if ((config.broker_permission & permission::write) != 0) return {};
+  return make_error(errc::no_permission,
+                    "broker " + config.broker_name + " does not permit sending (brokerPermission)");
+}
+
+caf::error check_topic_writable(const broker_config& config, const topic_config& topic) {
+  if (topic.writable()) return {};
+  return make_error(errc::no_permission, topic_here(config, topic.topic)
+                                           + " does not permit sending (perm "
+                                           + std::to_string(topic.perm) + ")");
+}
+
+} // namespace
+
+caf::error check_writable(const broker_config& config, const topic_config& topic) {
+  if (auto refused = check_broker_writable(config)) return refused;
+  return check_topic_writable(config, topic);
+}
+
 caf::error check_send(const broker_config& config, const send_batch& batch) {
-  if ((config.broker_permission & permission::write) == 0)
-    return make_error(errc::no_permission, "broker " + config.broker_name
-                                             + " does not permit sending (brokerPermission)");
+  if (auto refused = check_broker_writable(config)) return refused;
   if (config.store.enable_lmq && has_light_prefix(batch.topic.value))
     return make_error(errc::no_permission, "a light queue takes no sends; send to a topic, and "
                                            "name the queue in the property INNER_MULTI_DISPATCH");
@@ -134,10 +154,7 @@ caf::error check_send(const broker_config& config, const send_batch& batch) {
 
 caf::error check_send_topic(const broker_config& config, const topic_config& topic,
                             const send_batch& batch) {
-  if (!topic.writable())
-    return make_error(errc::no_permission, topic_here(config, topic.topic)
-                                             + " does not permit sending (perm "
-                                             + std::to_string(topic.perm) + ")");
+  if (auto refused = check_topic_writable(config, topic)) return refused;
   if (!is_within(batch.queue, all_queues(topic)))
     return wrong_queue(config, topic.topic, batch.queue, all_queues(topic));
   return {};

@@ -53,4 +53,7 @@ caf::error check_join_request(const group_settings* known, const join_consumer_g
 caf::error check_join(const broker_config& config, const group_settings* known,
                       const join_consumer_group& request);
 
+/// Error: no_permission, if the broker or the topic accepts no sends.
+caf::error check_writable(const broker_config& config, const topic_config& topic);
+
 } // namespace cafmq

@@ -81,6 +81,8 @@ void topic_meter::forget(const group_name& group) {
 
 void topic_meter::add_to(broker_traffic& sum) const {
   if (rolled_back_ > 0) sum.rolled_back[topic_] = rolled_back_;
+  if (retries_ > 0) sum.retries[topic_] = retries_;
+  if (repeated_keys_ > 0) sum.repeated_keys[topic_] = repeated_keys_;
   std::lock_guard lock{mutex_};
   for (const auto& [type, stored] : in_)
     sum.topics.push_back({topic_, {}, stored.messages(), stored.bytes, type, stored.counts});

@@ -53,6 +53,8 @@ public:
   void count_out(const group_name& group, queue_id queue, queue_offset next, std::int64_t messages,
                  std::int64_t bytes, time_point now, queue_offset from = {});
   void count_rollback() { ++rolled_back_; }
+  void count_retry() { ++retries_; }
+  void count_repeated_key() { ++repeated_keys_; }
   /// Behind what was read for the group last; 0: nothing was.
   queue_offset given(const group_name& group, queue_id queue) const;
   /// The lowest offset that was read for the group; nothing: none was.
@@ -72,7 +74,7 @@ private:
 
   const topic_name topic_;
   const std::shared_ptr<metered_readers> readers_; ///< null outside a table
-  std::atomic<std::int64_t> rolled_back_{0};
+  std::atomic<std::int64_t> rolled_back_{0}, retries_{0}, repeated_keys_{0};
   mutable std::mutex mutex_;
   std::map<message_type, size_tally> in_;
   flow_meter stored_;

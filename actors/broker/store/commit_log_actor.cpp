@@ -63,6 +63,7 @@ void flush_tick(commit_log_state& log) {
   log.retention.watch_clock();
   log.retention.run_sealing_if_synced();
   log.size_limits.tick();
+  log.repeats.expire();
   log.tier.advance_tier();
   log.reporter.report();
 }

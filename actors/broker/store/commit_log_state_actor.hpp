@@ -15,6 +15,7 @@
 #include "actors/broker/store/topic_deleter_actor.hpp"
 #include "actors/broker/store/writer/log_acknowledger_actor.hpp"
 #include "actors/broker/store/writer/log_appender_actor.hpp"
+#include "actors/broker/store/writer/log_repeats_actor.hpp"
 #include "actors/broker/store/writer/log_reporter_actor.hpp"
 #include "actors/broker/store/writer/log_retention_actor.hpp"
 #include "actors/broker/store/writer/log_role_actor.hpp"
@@ -57,6 +58,7 @@ struct commit_log_state {
   log_role role{*this};
   log_retention retention{*this};
   log_size_limits size_limits{*this};
+  log_repeats repeats{*this};
   log_tier tier{*this};
   log_scanner scanner{*this};
   log_reporter reporter{*this};

@@ -5,6 +5,7 @@
 #include <cassert>
 #include <utility>
 
+#include "actors/broker/store/indexes/earlier_send.hpp"
 #include "actors/broker/store/integrity/retained_repair.hpp"
 #include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/integrity/store_scan.hpp"
@@ -12,6 +13,7 @@
 #include "actors/broker/store/small_files.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/record_checksum.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/codec/text_checksum.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/transactions.hpp"
@@ -132,6 +134,8 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   visible_ = recovered_.end;
   writer_.start_at(visible_);
   find_messages_end();
+  if (!planted(bug::forget_keys_at_start))
+    contents_->repeats.load(contents_->log, manifest_.marked_from.value_or(visible_), visible_);
   synced_ = checkpoint_end_ = exit == last_exit::crash ? recovered_.checked_from : visible_;
   // Consumers are about to see what the process had written and not synced yet when it died.
   if (contents_->config.flush_disk == flush_disk_type::sync_flush)
@@ -189,12 +193,13 @@ caf::expected<send_receipt> message_store::append(const local_send& batch, wall_
     return fail_writing(room.error());
   auto queue = contents_->queues.find_or_add(batch.topic.value, batch.queue);
   const auto time = next_store_time(now);
-  const send_receipt receipt{send_status::send_ok, queue->next, writer_.end(), time};
+  send_receipt receipt{send_status::send_ok, queue->next, writer_.end(), time};
+  const auto mark = repeat_mark_for(batch);
   burst_.begin(queue);
   auto position = writer_.end();
   for (auto rest = writer_.append(drafts); !rest.empty();) {
-    const auto size =
-      stamp_record(rest, {batch.queue, queue->next, position, time, host_.address, host_.port});
+    const auto size = stamp_record(
+      rest, {batch.queue, queue->next, position, time, host_.address, host_.port, mark});
     const auto stamped = check_record(rest);
     if (!planted(bug::trust_torn_tail)) write_checksum(rest, stamped.record);
     const auto entered = burst_.add(stamped.record);
@@ -204,6 +209,8 @@ caf::expected<send_receipt> message_store::append(const local_send& batch, wall_
       writer_.drop_last(drafts.size());
       return why;
     }
+    if (batch.lists_messages)
+      receipt.messages.emplace_back(first_copy_of(stamped.record)).first_id.clear();
     position = position + size;
     rest = rest.subspan(static_cast<std::size_t>(size));
   }

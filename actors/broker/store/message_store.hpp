@@ -15,7 +15,6 @@
 
 #include "actors/broker/shared/step_limit.hpp"
 #include "actors/broker/store/indexes/dispatch.hpp"
-#include "actors/broker/store/indexes/earlier_send.hpp"
 #include "actors/broker/store/log/flush_job.hpp"
 #include "actors/broker/store/log/log_progress.hpp"
 #include "actors/broker/store/log/log_reader.hpp"
@@ -36,6 +35,7 @@
 #include "messages/admin.hpp"
 #include "messages/codec/metadata_records.hpp"
 #include "messages/copying.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq {
 
@@ -100,6 +100,7 @@ public:
       expiry_scope_ = {};
     }
     find_messages_end();
+    if (healed) contents_->repeats.load(contents_->log, at, *healed);
     return healed;
   }
 
@@ -131,11 +132,7 @@ public:
   caf::expected<send_receipt> append(const local_send& batch, wall_time_ms now);
   /// The same, but it ignores the limits of disk use while any space is left.
   caf::expected<send_receipt> append_to_full_disk(const local_send& batch, wall_time_ms now);
-  /// What an earlier attempt has stored of a batch; nullopt: nothing. Pre: no burst is open.
-  std::optional<earlier_send> find_earlier(const local_send& batch) const {
-    assert(!has_burst());
-    return find_earlier_send(*contents_, batch);
-  }
+  repeat_index& repeats() { return contents_->repeats; }
   bool has_burst() const { return writer_.end() != visible_ || !burst_.empty(); }
   /// Writes the burst. Error: service_not_available with the reason; the burst is undone and the
   /// store refuses sends until `probe`.

@@ -157,6 +157,7 @@ caf::expected<void> message_store::prepare_truncation(log_position end) {
   acknowledged_ = std::min(acknowledged_, end);
   *sealing_ = sealing_progress{};
   manifest_.synced = {};
+  contents_->repeats.expect_truncation(end);
   if (auto saved = save_manifest(std::min(end, begin()), {INT64_MAX}); !saved) return saved;
   return contents_->sealed.retained.remove_from(std::min(end, begin()));
 }
@@ -245,6 +246,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
   if (contents_->light)
     if (auto cleared = contents_->light->begin_at(how.begin); !cleared) return cleared;
   if (auto cleared = contents_->log.clear(); !cleared) return cleared;
+  contents_->repeats.truncate({0});
   const log_position all{INT64_MAX};
   if (auto forgotten = contents_->deletions.confine(all, all); !forgotten) return forgotten;
   contents_->damage.confine(how.begin, how.begin);
@@ -264,6 +266,7 @@ caf::expected<void> message_store::begin_anew(const cafmq::begin_copy& how) {
 
 void message_store::go_on_at(log_position end) {
   writer_.start_at(end);
+  contents_->repeats.truncate(end);
   visible_ = looked_at_disk_ = end;
   synced_ = std::min(synced_, end);
   checkpoint_end_ = std::min(checkpoint_end_, end);

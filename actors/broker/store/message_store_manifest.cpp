@@ -41,6 +41,7 @@ caf::expected<void> message_store::check_manifest(wall_time_ms now, bool has_cra
       if (auto saved = manifest_file_->save_or_remove(manifest_); !saved) return saved;
   } else {
     manifest_.acknowledged = begin() + 1; // some of the log was, if there is one
+    manifest_.marked_from = begin();
   }
   jumps_ = clock_jumps{manifest_.clock_jumps};
   jumps_.set_restore(contents_->config.restored_at_ms, contents_->config.restored_from_ms);
@@ -67,7 +68,8 @@ void message_store::begin_manifest() {
                           && manifest_.begin == begin() && manifest_.oldest_modified != 0
                           && recovered_.rebuilt_for.empty() && manifest_.synced.end <= visible_
                           && manifest_.lacks_keys != contents_->config.message_index_enable
-                          && manifest_.place == current_manifest().place;
+                          && manifest_.place == current_manifest().place && manifest_.marked_from
+                          && *manifest_.marked_from <= visible_;
   if (is_current) return;
   manifest_.lacks_keys = !contents_->config.message_index_enable;
   manifest_.begin = begin();
@@ -87,6 +89,7 @@ store_manifest message_store::current_manifest() const {
     result.place = contents_->directory.place();
   else if (result.place.empty())
     result.place = "copy";
+  result.marked_from = std::min(visible_, contents_->repeats.first_to_load());
   result.retained.clear();
   result.retained_ends.clear();
   for (const auto& file : contents_->sealed.retained.files()) {

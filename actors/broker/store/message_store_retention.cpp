@@ -108,8 +108,12 @@ retention_decision message_store::due_segments(wall_time_ms now, int hour) const
       may_expire_early && count > decision.segments_to_remove)
     decision.short_lived = count - std::exchange(decision.segments_to_remove, count);
   if (has_tier) keep_from(decision, log, deletable_until(*contents_));
-  if (has_tier ? !is_short : !needs_room()) keep_from(decision, log, kept_local_from_.wanted);
+  const auto& repeats = contents_->repeats;
+  if (has_tier ? !is_short : !needs_room())
+    keep_from(decision, log, std::min(kept_local_from_.wanted, repeats.first_id()));
   if (!config.clean_file_forcibly_enable) keep_from(decision, log, kept_local_from_.needed);
+  if (!config.clean_file_forcibly_enable || decision.unexpired == 0)
+    keep_from(decision, log, repeats.first_key());
   return decision;
 }
 

@@ -19,6 +19,7 @@
 #include "actors/broker/store/indexes/consume_queue.hpp"
 #include "actors/broker/store/indexes/key_index.hpp"
 #include "actors/broker/store/indexes/recent_batches.hpp"
+#include "actors/broker/store/indexes/repeat_index.hpp"
 #include "actors/broker/store/log/damage_table.hpp"
 #include "actors/broker/store/log/log_epochs.hpp"
 #include "actors/broker/store/log/segmented_log.hpp"
@@ -169,6 +170,7 @@ struct store_contents {
   mutable std::atomic<bool> was_retained_read{true};
   queue_table queues;
   key_index index;
+  repeat_index repeats;     ///< the writer's
   deleted_topics deletions; ///< the writer's
   log_epochs epochs;
   recent_batches batches;

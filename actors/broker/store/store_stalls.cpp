@@ -7,6 +7,7 @@
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/unread_messages.hpp"
 #include "actors/rules/retention_time.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
@@ -249,7 +250,8 @@ bool outlives_segments(const topic_name& topic) {
   const auto& name = topic.value;
   return is_retry_topic(topic) || is_dead_letter_topic(topic) || name == timer_topic
          || name == timer_marks_topic || name == schedule_topic || name == half_topic
-         || name == half_ends_topic || name == parked_topic || name == metadata_topic;
+         || name == half_ends_topic || name == parked_topic || name == metadata_topic
+         || name == repeats_topic;
 }
 
 } // namespace cafmq

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/rules/added_queues.hpp"
+#include "actors/rules/deduplication_rules.hpp"
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/missed_deletions.hpp"
 #include "actors/rules/name_rules.hpp"
@@ -262,6 +263,7 @@ caf::expected<topic_config> topic_table::apply_one(const set_topic& change, wall
                                                    + config_.broker_name);
   if (auto refused = check_compaction(find(wanted.topic), wanted)) return refused;
   if (auto refused = check_size_limit(known, wanted, config_.store)) return refused;
+  if (auto refused = check_deduplication(wanted)) return refused;
   if (known == nullptr && is_compacted(wanted) && !config_.store.message_index_enable)
     return make_error(errc::invalid_parameter,
                       "topic " + wanted.topic.value + " cannot be compacted on broker "

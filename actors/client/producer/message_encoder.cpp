@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/property_limit.hpp"
@@ -121,12 +122,23 @@ caf::expected<void> message_encoder::check(std::span<const message> batch) const
   return caf::unit;
 }
 
+/// A broker takes messages with the same id, born time and content for attempts of one send.
+wall_time_ms message_encoder::unique_born_time(std::string_view id, wall_time_ms now) {
+  if (std::exchange(last_born_checked_, now) != now)
+    std::erase_if(last_born_, [=](const auto& one) { return one.second < now; });
+  const auto [last, is_new] = last_born_.try_emplace(std::string{id}, now);
+  return is_new ? now : ++last->second;
+}
+
 void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_message& m,
                              wall_time_ms now) {
   const auto& content = *m.content;
   std::array<char, unique_key_length> made;
   auto key = content.get(property::unique_key);
-  if (key.size() != unique_key_length) {
+  auto born = now;
+  if (key.size() == unique_key_length) {
+    born = unique_born_time(key, now);
+  } else {
     keys_.write_next(now, made);
     key = {made.data(), made.size()};
   }
@@ -139,7 +151,7 @@ void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_m
   d.topic = content.topic.value;
   d.flag = content.flag;
   d.sys_flag = m.sys_flags;
-  d.born_timestamp = now;
+  d.born_timestamp = born;
   d.born_address = address_;
   d.body = m.body();
   d.properties = properties_;

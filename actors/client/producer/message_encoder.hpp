@@ -2,6 +2,7 @@
 
 #include <caf/expected.hpp>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -56,6 +57,7 @@ public:
 
 private:
   caf::expected<void> check_one(const message& m) const;
+  wall_time_ms unique_born_time(std::string_view id, wall_time_ms now);
 
   producer_config config_;
   compression compression_;
@@ -63,6 +65,8 @@ private:
   unique_key_source keys_;
   caf::expected<void> usable_; // are the producer's group and settings right?
   std::string properties_;     // reused
+  std::map<std::string, wall_time_ms, std::less<>> last_born_; // of ids that the application gave
+  wall_time_ms last_born_checked_ = 0;
 };
 
 /// Messages of one message group go to one queue; null: it is in none.

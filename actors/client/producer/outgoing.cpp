@@ -18,6 +18,21 @@ send_result result_of(const record_view& record, const send_receipt& receipt,
   return {receipt.status, key, where, receipt.first_offset, receipt.first_position};
 }
 
+/// A repeat has the place and the id of its first copy, which can be on another broker.
+send_result listed_result_of(const record_view& record, send_status status, sent_to where,
+                             const stored_message& listed) {
+  where.queue.id = listed.queue;
+  if (!listed.broker.value.empty()) where.queue.broker = listed.broker;
+  if (listed.store_port != 0) {
+    where.address = listed.store_address;
+    where.port = listed.store_port;
+  }
+  where.is_repeat = listed.repeat == repeat_kind::same_key;
+  where.first_id = listed.first_id;
+  return result_of(record, {status, listed.offset, listed.position},
+                   std::make_shared<const sent_to>(std::move(where)));
+}
+
 } // namespace
 
 caf::error unconfirmed_error(send_status status) {
@@ -32,7 +47,9 @@ caf::error unconfirmed_error(send_status status) {
 
 send_result send_outcome::single() const {
   assert(stored());
-  return result_of(check_record(drafts_).record, first_, *where_);
+  const auto record = check_record(drafts_).record;
+  return listed_.empty() ? result_of(record, first_, *where_)
+                         : listed_result_of(record, first_.status, **where_, listed_.front());
 }
 
 std::vector<send_result> send_outcome::all() const {
@@ -42,7 +59,9 @@ std::vector<send_result> send_outcome::all() const {
     results.reserve(drafts_.size() / static_cast<std::size_t>(size) + 1);
   auto receipt = first_;
   for_each_record(drafts_, [&](const record_view& record) {
-    results.push_back(result_of(record, receipt, *where_));
+    results.push_back(listed_.empty() ? result_of(record, receipt, *where_)
+                                      : listed_result_of(record, receipt.status, **where_,
+                                                         listed_[results.size()]));
     receipt.first_offset = receipt.first_offset + 1;
     receipt.first_position = results.size() <= later_.size() ? later_[results.size() - 1]
                                                              : receipt.first_position + record.size;

@@ -26,10 +26,12 @@ class send_outcome {
 public:
   explicit send_outcome(caf::error why) : failure_(std::move(why)) {}
   /// `first` is the receipt of the send's first message, `drafts` are its records. `later`: the
-  /// positions from its second message on; empty: they follow from the sizes.
+  /// positions from its second message on; empty: they follow from the sizes. `listed`: what has
+  /// become of each message, if the broker has said so.
   send_outcome(const send_receipt& first, const std::shared_ptr<const sent_to>& where,
-               std::span<const std::uint8_t> drafts, std::span<const log_position> later = {})
-      : first_(first), where_(&where), drafts_(drafts), later_(later) {}
+               std::span<const std::uint8_t> drafts, std::span<const log_position> later = {},
+               std::span<const stored_message> listed = {})
+      : first_(first), where_(&where), drafts_(drafts), later_(later), listed_(listed) {}
 
   bool stored() const { return where_ != nullptr; }
   /// It is stored with SEND_OK. Anything else is an error for a program.
@@ -47,6 +49,7 @@ private:
   const std::shared_ptr<const sent_to>* where_ = nullptr;
   std::span<const std::uint8_t> drafts_;
   std::span<const log_position> later_;
+  std::span<const stored_message> listed_;
 };
 
 using send_completion = std::function<void(const send_outcome&)>;

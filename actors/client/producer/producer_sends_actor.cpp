@@ -18,8 +18,8 @@ constexpr std::int64_t send_overhead_bytes = 256;
 constexpr std::chrono::seconds drop_warning_interval{10};
 
 sent_message sent_message_of(const send_result& result) {
-  return {result.status(), result.msg_id(),         result.offset_msg_id(),
-          result.queue(),  {result.queue_offset()}, result.position()};
+  return {result.status(),         result.msg_id(),   result.offset_msg_id(), result.queue(),
+          {result.queue_offset()}, result.position(), result.is_repeat()};
 }
 
 caf::error encode_send(outgoing_run& run, producer_parts& parts, const actor_send& send) {

@@ -72,8 +72,8 @@ inline constexpr std::chrono::milliseconds new_master_wait{500};
 /// or a refusal by a rate quota, which always ends.
 ///
 /// A request that gets no answer is in doubt: its sends may be stored. They are repeated to the
-/// same queue, before all others, until their deadline; the broker stores them once. Only when it
-/// stays away, or silent, do they go to another broker, unless their caller chose the queue.
+/// same queue, before all others, until their deadline; the broker stores them once. Only when its
+/// name has no master do they go to another broker, unless their caller chose the queue.
 ///
 /// While the master of a broker name changes, whoever is asked there says `is_slave`. Then nothing
 /// is stored, and no attempt is used up: the sends go to another broker, or wait for the new master

@@ -32,6 +32,8 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
   auto named = std::exchange(first.later_positions, {});
   if (landed->content.sends.front().half) named.clear(); // older brokers name wrong ones
   std::span later{named};
+  const auto all_listed = std::exchange(first.messages, {});
+  std::span listed{all_listed};
   auto where = landed->to->where;
   if (where && receipt.queue.value >= 0) { // the broker has chosen another one
     auto chosen = std::make_shared<sent_to>(*where);
@@ -43,13 +45,17 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
                         ? record_growth(records, landed->to->queue.id, receipt.store_timestamp)
                         : 0;
   for (auto& send : landed->content.sends) {
-    if (!send.gone) {
+    const auto count = static_cast<std::size_t>(send.count);
+    const auto own = listed.first(count <= listed.size() ? count : 0);
+    listed = listed.subspan(own.size());
+    if (auto why = failure_among(own); why && !send.gone) {
+      finish(send, std::move(why));
+    } else if (!send.gone) {
       count_end(send);
-      if (send.done) send.done(send_outcome{first, where, records.first(send.bytes), later});
+      if (send.done) send.done(send_outcome{first, where, records.first(send.bytes), later, own});
     }
     records = records.subspan(send.bytes);
     first.first_offset = first.first_offset + send.count;
-    const auto count = static_cast<std::size_t>(send.count);
     // The size of a stored half message is unknown here, so each has the position of its batch.
     const auto bytes = send.half ? 0 : send.bytes + growth;
     first.first_position = count <= later.size() ? later[count - 1] : first.first_position + bytes;
@@ -112,10 +118,12 @@ void send_batcher::repeat_first(lane& to, parcel content) {
   list(to);
 }
 
-/// Sends to a broker that stays away, or silent, go to one that answers. Those whose queue was
-/// chosen stay.
+/// Sends to a broker that stays away go to one that answers. Those whose queue was chosen stay. So
+/// do those that it may have stored, while the route shows its master: only that finds their
+/// copies.
 void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored) {
-  if (what.is_pinned) return;
+  if (what.is_pinned || (may_be_stored && from.topic->view->addresses.contains(from.queue.broker)))
+    return;
   auto is_free = [=](const outgoing& send) {
     return send.choice == nullptr && !(may_be_stored && send.mode == send_mode::oneway);
   };
@@ -293,6 +301,7 @@ void send_batcher::wake(time_point now) {
 void send_batcher::leave_when_away(lane& of, time_point now) {
   if (of.link && !of.rests && of.broker->is_ready()) return;
   const auto patience = of.link && of.broker->is_slave ? new_master_wait : return_wait;
+  if (!of.link && !of.again.empty()) doubt(of.queue.topic, hurried_refresh_interval, now);
   for (auto& what : of.again) {
     if (what.lost_at && now - *what.lost_at < patience)
       wake_by(*what.lost_at + patience);
@@ -339,7 +348,7 @@ void send_batcher::expire_flights(time_point now) {
     land(number);
 }
 
-/// What is under way to a broker that has stopped answering goes to others where it may.
+/// New sends avoid a broker that has stopped answering.
 void send_batcher::find_silent_brokers(time_point now) {
   const auto silence_max = config_.send_msg_timeout / silent_part_of_timeout;
   // After a halt of this process the answers may be here, but not read yet.
@@ -349,8 +358,6 @@ void send_batcher::find_silent_brokers(time_point now) {
     if (!broker.unanswered_since || was_halted) broker.unanswered_since = now;
     if (now - *broker.unanswered_since >= silence_max) broker.silent = true;
   }
-  for (auto& [number, request] : flights_)
-    if (request.to->broker->silent) leave_for_others(*request.to, request.content, true);
 }
 
 // -- ends ---------------------------------------------------------------------------------------

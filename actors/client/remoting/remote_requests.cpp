@@ -34,6 +34,7 @@ void append_part(std::string& out, const record_view& message) {
   const auto size = fixed + message.body.size() + 2 + message.properties.size();
   std::array<std::uint8_t, fixed> head{};
   store_big_endian(head.data(), static_cast<std::uint32_t>(size));
+  store_big_endian(head.data() + 4, message.born_timestamp); // Apache reads neither magic nor CRC
   store_big_endian(head.data() + 12, message.flag);
   store_big_endian(head.data() + 16, static_cast<std::uint32_t>(message.body.size()));
   out.append(reinterpret_cast<const char*>(head.data()), head.size());
@@ -134,6 +135,8 @@ caf::expected<send_receipt> receipt_in(const command& answer) {
       break;
     default: return error_in(answer);
   }
+  if (answer.find(remoting::receipt_field) != nullptr)
+    return remoting::decode_native<send_receipt>(answer.body);
   remoting::request_fields fields{answer};
   receipt.first_offset.value = fields.number("queueOffset");
   receipt.queue.value = fields.small_number("queueId");

@@ -29,8 +29,9 @@ struct checked_send {
   };
 
   topic_name topic;
-  std::string message_group; ///< or the lite topic
-  std::int64_t layout = 0;   ///< as in `local_send`, once its queue is chosen
+  std::string message_group;   ///< or the lite topic
+  std::int64_t layout = 0;     ///< as in `local_send`, once its queue is chosen
+  std::int64_t id_brokers = 0; ///< likewise
   wall_time_ms born = 0;
   std::vector<one_message> messages;
   std::size_t bytes = 0; ///< of bodies and properties

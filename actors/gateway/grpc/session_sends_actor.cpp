@@ -5,6 +5,7 @@
 #include "actors/gateway/grpc/message_translation.hpp"
 #include "actors/rules/key_placement.hpp"
 #include "actors/rules/queue_layout.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/errors.hpp"
 
 namespace cafmq::gateway::grpc {
@@ -22,22 +23,55 @@ verdict verdict_of_send(send_status status) {
   }
 }
 
-pb::SendMessageResponse send_response(const checked_send& send, const broker_name& broker,
+/// A repeat gets the receipt of its first copy.
+pb::SendMessageResponse send_response(const checked_send& send, const session_facts& facts,
                                       const send_receipt& receipt, const sent_messages& sent,
                                       bool is_half) {
   pb::SendMessageResponse result;
   write(*result.mutable_status(), verdict_of_send(receipt.status));
-  auto offset = receipt.first_offset;
-  for (const auto& one : send.messages) {
+  stored_message next{{}, receipt.first_offset, receipt.first_position};
+  for (std::size_t i = 0; i < send.messages.size(); ++i, ++next.offset.value) {
+    const auto& one = receipt.messages.empty() ? next : receipt.messages[i];
+    const auto& id = one.first_id.empty() ? send.messages[i].id : one.first_id;
     auto& entry = *result.add_entries();
     *entry.mutable_status() = result.status();
-    entry.set_message_id(one.id);
-    entry.set_transaction_id(is_half ? encode_half({broker, offset, receipt.first_position})
-                                     : one.id);
-    entry.set_offset(offset.value++);
-    entry.set_recall_handle(sent.recall_handle);
+    entry.set_message_id(id);
+    if (is_half)
+      entry.set_transaction_id(
+        encode_half({one.broker.value.empty() ? broker_name{facts.broker} : one.broker, one.offset,
+                     one.position}));
+    else
+      entry.set_transaction_id(id);
+    entry.set_offset(one.offset.value);
+    entry.set_recall_handle(recall_handle_of(sent, receipt, facts));
   }
   return result;
+}
+
+/// Whether an id that comes again from this client is a retry. The Rust SDK never retries. With it
+/// and the C++ SDK, an application can choose an id, and give it to two messages.
+bool has_own_ids(const caller& from, const checked_send& send) {
+  constexpr std::size_t generated_length = 34;
+  const auto is_generated = [](const checked_send::one_message& one) {
+    return one.id.size() == generated_length && one.id.starts_with("01");
+  };
+  return from.language != "RUST"
+         && (from.language != "CPP" || std::ranges::all_of(send.messages, is_generated));
+}
+
+caf::expected<message_queue> choose_queue(broker_relay& relay, const topic_route& route,
+                                          checked_send& send, std::uint32_t& turn) {
+  if (!send.message_group.empty()) {
+    send.layout = fingerprint_of(queues_for_keys(route));
+    send.id_brokers = route.brokers.size() > 1 ? send.layout : 0;
+    return queue_of_group(route, send.message_group);
+  }
+  const auto hash = route.brokers.size() > 1 ? home_hash_of(send.messages.front().properties) : 0;
+  auto chosen = queue_for_retries(route, hash, turn++,
+                                  [&](const broker_route& one) { return relay.is_silent(one); });
+  if (!chosen) return chosen.error();
+  send.id_brokers = chosen->brokers;
+  return std::move(chosen->queue);
 }
 
 verdict verdict_of_end(transaction_end end, const transaction_decision& wanted) {
@@ -129,9 +163,7 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
                     const topic_route& route) mutable -> caf::expected<message_queue> {
     auto& turn = self->state.send_turn;
     if (!turn) turn = self->state.parts->clients->next_turn();
-    if (!send->message_group.empty()) send->layout = fingerprint_of(queues_for_keys(route));
-    auto queue = send->message_group.empty() ? queue_in_turn(route, (*turn)++)
-                                             : queue_of_group(route, send->message_group);
+    auto queue = choose_queue(*self->state.relay, route, *send, *turn);
     if (!queue || permit || !self->state.admission.is_on()) return queue;
     permit = self->state.admission.admit(queue->broker.value, self->clock().now());
     if (!permit) return overload_error();
@@ -144,6 +176,8 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     auto& batch = std::get<local_send>(prepared->letter);
     batch.layout = send->layout;
     batch.deadline = to.deadline;
+    if (has_own_ids(*to.from, *send)) batch.sender_code = sender_code_of(to.client.value);
+    batch.id_brokers = send->id_brokers;
     const bool is_half = batch.half;
     if (is_half) {
       batch.sender = to.client.value;
@@ -151,7 +185,7 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     }
     attempt.send(std::move(*prepared), [=](const send_receipt& receipt, const sent_messages& sent) {
       if (!attempt.succeed()) return;
-      respond(self, to, send_response(*send, attempt.queue().broker, receipt, sent, is_half));
+      respond(self, to, send_response(*send, attempt.facts(), receipt, sent, is_half));
       ensure_producer(self, to, attempt.who(), send->topic, is_half);
     });
   };

@@ -78,6 +78,11 @@ countdown answer_after(session_pointer self, const answer_slip& to, std::size_t 
 
 void send_ticket::stored(const send_receipt& receipt, sent_messages sent) const {
   if (!self->state.doubted.empty()) self->state.doubted.settle(sent, self->clock().now());
+  if (sent.is_from_cafmq && !receipt.messages.empty()) {
+    auto listed = answer_of(receipt, std::move(sent), self->state.parts->facts);
+    listed.fields.emplace_back(remoting::receipt_field, "true");
+    return answer(self, to, std::move(listed), remoting::encode_native(receipt));
+  }
   const auto starts = sent.is_records ? encode_starts(std::exchange(sent.starts, {})) : "";
   answer(self, to, answer_of(receipt, std::move(sent), self->state.parts->facts), starts);
 }

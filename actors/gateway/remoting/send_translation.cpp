@@ -32,8 +32,10 @@ caf::error illegal_batch(const char* why) {
   return make_error(errc::message_illegal, std::string{"the batch cannot be read: "} + why);
 }
 
-/// Takes the parts of a batch from its front: size, magic, CRC, flag, body, properties.
-caf::error read_batch(std::string_view body, std::vector<decoded_message>& result) {
+/// Takes the parts of a batch from its front: size, magic, CRC, flag, body, properties. No broker
+/// reads magic and CRC, so CafMQ's clients put the born time there.
+caf::error read_batch(std::string_view body, bool has_born_times,
+                      std::vector<decoded_message>& result) {
   constexpr std::size_t fixed = 20;
   while (!body.empty()) {
     if (body.size() < fixed) return illegal_batch("it ends in the middle of a message");
@@ -48,7 +50,8 @@ caf::error read_batch(std::string_view body, std::vector<decoded_message>& resul
       return illegal_batch("its length fields are inconsistent");
     const auto content = body.substr(fixed, body_size);
     const auto own = body.substr(fixed + body_size + 2, properties_size);
-    result.push_back({content, own, flag});
+    result.push_back(
+      {content, own, flag, has_born_times ? load_big_endian<wall_time_ms>(bytes + 4) : 0});
     body.remove_prefix(size);
   }
   return result.empty() ? illegal_batch("it is empty") : caf::error{};
@@ -57,7 +60,7 @@ caf::error read_batch(std::string_view body, std::vector<decoded_message>& resul
 /// Of a draft only these parts count, as in any batch. The request's header has the others.
 caf::error read_drafts(std::string_view body, std::vector<decoded_message>& result) {
   const auto take = [&](const record_view& one) {
-    result.push_back({one.body, one.properties, one.flag});
+    result.push_back({one.body, one.properties, one.flag, one.born_timestamp});
   };
   if (!for_each_record({reinterpret_cast<const std::uint8_t*>(body.data()), body.size()}, take))
     return illegal_batch("it is not a run of whole records");
@@ -99,10 +102,14 @@ caf::expected<translated_send> read_send(const remoting::command& request,
   if (fields.problem()) return fields.problem();
   const bool is_records = request.is_from_cafmq && fields.is_true(remoting::records_field);
   if (fields.is_true(names.batch))
-    if (auto refused = (is_records ? read_drafts : read_batch)(request.body, send.batch))
+    if (auto refused = is_records ? read_drafts(request.body, send.batch)
+                                  : read_batch(request.body, request.is_from_cafmq, send.batch))
       return refused;
   auto prepared = prepare_send(send, facts, keys, now);
-  if (prepared) prepared->sent.is_records = is_records;
+  if (prepared) {
+    prepared->sent.is_records = is_records;
+    prepared->sent.is_from_cafmq = request.is_from_cafmq;
+  }
   if (auto* batch = prepared ? std::get_if<local_send>(&prepared->letter) : nullptr)
     batch->layout = layout;
   constexpr std::int64_t clients_default = 4; // it leaves the choice to the broker's settings
@@ -114,15 +121,22 @@ caf::expected<translated_send> read_send(const remoting::command& request,
 
 remoting::answer answer_of(const send_receipt& receipt, sent_messages sent,
                            const session_facts& facts) {
-  const bool is_forwarded = receipt.store_port != 0;
-  const auto id_at = [&](std::int64_t start) {
-    return offset_message_id(is_forwarded ? receipt.store_address : facts.broker_address,
-                             is_forwarded ? receipt.store_port : facts.broker_port,
-                             receipt.first_position + start);
+  const auto id_at = [&](const auto& store, log_position position) {
+    const bool is_elsewhere = store.store_port != 0;
+    return offset_message_id(is_elsewhere ? store.store_address : facts.broker_address,
+                             is_elsewhere ? store.store_port : facts.broker_port, position);
   };
-  auto ids = id_at(0);
-  for (const auto start : sent.starts)
-    ids.append(1, ',').append(id_at(start));
+  auto ids = id_at(receipt, receipt.first_position);
+  if (receipt.messages.empty()) {
+    for (const auto start : sent.starts)
+      ids.append(1, ',').append(id_at(receipt, receipt.first_position + start));
+  } else {
+    for (const auto& one : std::span{receipt.messages}.subspan(1))
+      ids.append(1, ',').append(id_at(one, one.position));
+    sent.recall_handle = recall_handle_of(sent, receipt, facts);
+    if (const auto& first = receipt.messages.front().first_id; !first.empty())
+      sent.unique_key = first;
+  }
   const auto queue = receipt.queue.value < 0 ? sent.queue : receipt.queue;
   remoting::answer result{remoting::code_of(receipt.status)};
   constexpr std::size_t fields = 7;

@@ -30,14 +30,15 @@ std::size_t recall_table::find(std::string_view name, std::uint32_t hash) const 
   });
 }
 
-void recall_table::add(std::string_view name, wall_time_ms due) {
+void recall_table::add(std::string_view name, wall_time_ms due, queue_offset at) {
   assert(due > 0);
   if (4 * (size_ + expired_) >= 3 * slots_.size()) rehash();
   const auto hash = hash_of_recall(name);
   auto& one = slots_[find(name, hash)];
+  one.last = std::max(one.last, at);
   if (due <= one.due) return;
   if (one.due == unused) {
-    one = {due, names_.size(), static_cast<std::uint32_t>(name.size()), hash};
+    one = {due, names_.size(), static_cast<std::uint32_t>(name.size()), hash, at};
     names_ += name;
     ++size_;
   }
@@ -46,8 +47,10 @@ void recall_table::add(std::string_view name, wall_time_ms due) {
   std::ranges::push_heap(expiries_, std::greater{});
 }
 
-bool recall_table::contains(std::string_view name) const {
-  return size_ > 0 && slots_[find(name, hash_of_recall(name))].due != unused;
+bool recall_table::contains(std::string_view name, queue_offset from) const {
+  if (size_ == 0) return false;
+  const auto& one = slots_[find(name, hash_of_recall(name))];
+  return one.due != unused && one.last >= from;
 }
 
 void recall_table::expire(wall_time_ms until) {

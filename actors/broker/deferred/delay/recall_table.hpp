@@ -15,8 +15,9 @@ namespace cafmq {
 class recall_table {
 public:
   /// The latest time of a name counts. Pre: `due` is positive.
-  void add(std::string_view name, wall_time_ms due);
-  bool contains(std::string_view name) const;
+  void add(std::string_view name, wall_time_ms due, queue_offset at = {});
+  /// Whether a recall of this name lies at or behind `from`.
+  bool contains(std::string_view name, queue_offset from = {}) const;
   /// Removes those that were due by then.
   void expire(wall_time_ms until);
 
@@ -29,6 +30,7 @@ private:
     std::size_t name_begin = 0;
     std::uint32_t name_size = 0;
     std::uint32_t hash = 0;
+    queue_offset last{};
   };
 
   /// The first slot of a probe sequence that is unused, or has a wanted entry with this hash.

@@ -13,6 +13,7 @@
 #include "actors/broker/protocol/timer_messages.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/local_reads.hpp"
 #include "messages/message_carrier.hpp"
@@ -164,6 +165,13 @@ void begin(timer_pointer self) {
 
 // -- what is due ----------------------------------------------------------------------------------
 
+/// A recall frees a deduplication key, so a later timer that holds the key is a new one, also if it
+/// has the same id.
+bool is_recalled_in(const timer_index& index, const record_view& timer) {
+  return index.is_recalled(recall_name(timer.properties),
+                           mark_of(timer).window.count() > 0 ? timer.offset : queue_offset{});
+}
+
 /// A new master must know all recalls before it delivers anything, and a pull for each would take
 /// minutes. False: there is no backlog, or its first record needs a pull, which waits for the
 /// replicas and for repairs.
@@ -245,7 +253,7 @@ void take_found(timer_pointer self, const pulled_messages& found, std::size_t en
     if (state.at == end || state.due[state.at].offset != record.offset) return;
     const auto& timer = state.due[state.at++];
     auto message = for_consumers(record);
-    if (!message || state.index->is_recalled(recall_name(record.properties))
+    if (!message || is_recalled_in(*state.index, record)
         || deletions.covers(message->own.topic.value, record.position))
       return;
     if (state.parts.moves)
@@ -287,8 +295,7 @@ void start_searches(timer_pointer self) {
     return;
   const auto due_time = [self](const record_view& record) -> std::optional<wall_time_ms> {
     const auto& index = self->state.index;
-    if (!index || index->is_finished(record.offset)
-        || index->is_recalled(recall_name(record.properties)))
+    if (!index || index->is_finished(record.offset) || is_recalled_in(*index, record))
       return std::nullopt;
     return timer_code(record.properties);
   };

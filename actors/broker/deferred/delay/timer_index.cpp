@@ -96,7 +96,7 @@ void timer_index::learn(std::int64_t code, const std::string& name) {
   const auto offset = unread_.front().value;
   unread_.pop_front();
   if (code == 0) return close(offset); // it does not say when: nobody can deliver it
-  if (code < 0 && !planted(bug::ignore_recall)) recalled_.add(name, -code);
+  if (code < 0 && !planted(bug::ignore_recall)) recalled_.add(name, -code, {offset});
   put(offset, std::abs(code));
 }
 

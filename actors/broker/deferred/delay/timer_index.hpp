@@ -49,7 +49,10 @@ public:
   std::optional<wall_time_ms> next_due() const;
   /// Up to `count_max` messages that are due, by their offsets.
   std::vector<due_timer> take_due(wall_time_ms now, std::size_t count_max);
-  bool is_recalled(const std::string& name) const { return recalled_.contains(name); }
+  /// By a recall at or behind `from`.
+  bool is_recalled(const std::string& name, queue_offset from = {}) const {
+    return recalled_.contains(name, from);
+  }
   /// It was delivered, or moved to another broker.
   bool is_finished(queue_offset offset) const;
   /// The first offset from `from` on that is not finished; `next` if there is none.

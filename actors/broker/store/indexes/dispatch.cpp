@@ -110,6 +110,7 @@ record_dispatch burst_dispatch::add(const record_view& record) {
       !contents_.opened_with.enable_lmq || !contents_.opened_with.enable_multi_dispatch;
   }
   if (!result.takes_offset) return result;
+  contents_.repeats.add(record);
   assert(record.offset == run.queue->next);
   if (units_.size() == run.first_unit) run.first = record.offset;
   units_.push_back(result.unit);

@@ -1,13 +1,20 @@
 #include "actors/broker/store/indexes/earlier_send.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "actors/broker/store/indexes/dispatch.hpp"
+#include "actors/broker/store/indexes/key_holders.hpp"
 #include "actors/rules/same_write.hpp"
+#include "config/planted_bug.hpp"
+#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/repeat_records.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/delay.hpp"
 #include "messages/transactions.hpp"
 
@@ -26,108 +33,291 @@ std::string_view unique_key_of(const record_view& record) {
   return find_property(record.properties, property::unique_key);
 }
 
-/// Records of the log that may be `first`, which has `key`.
-std::vector<log_position> candidates(const store_contents& contents, const local_send& batch,
-                                     const record_view& first, std::string_view key) {
-  if (has_indexed_keys(contents.config, first)) {
-    const auto newest = contents.newest_time.load(std::memory_order_relaxed);
-    const auto born = std::max<wall_time_ms>(0, first.born_timestamp); // any number, from a client
-    const auto hash = index_hash(java_hash(key, java_hash("#", java_hash(batch.topic.value))));
-    // Not verified: sends wait for it, and a miss costs only a duplicate.
-    auto found = contents.index.find({hash, std::min(newest, born) - looked_back_max, INT64_MAX,
-                                      same_hash_max, chain_steps_max, false});
-    if (!found) return {};
-    // A former master's last deliveries are at the end of the log, whatever its clock said.
-    if (batch.was_accepted)
-      if (const auto last =
-            contents.index.find_in_newest({hash, 0, INT64_MAX, same_hash_max, chain_steps_max}))
-        found->insert(found->end(), last->begin(), last->end());
-    return std::move(*found);
-  }
-  std::vector<log_position> positions;
-  const auto add_newest = [&](const stored_queue& queue) {
-    const auto max = queue.units.max();
-    const auto from = std::max(queue.units.min(), max + -units_looked_at_max);
-    if (const auto units = queue.units.read(from, static_cast<std::size_t>(max - from)))
-      for (const auto& unit : *units)
-        positions.push_back(unit.position);
-  };
-  if (batch.was_accepted) { // the topic may have had other queues at the first attempt
-    for (const auto& queue : contents.queues.of_topic(batch.topic.value))
-      add_newest(*queue);
-  } else if (const auto queue = contents.queues.find(batch.topic.value, batch.queue)) {
-    add_newest(*queue);
-  }
-  return positions;
-}
-
-/// D24: a transaction or timer goes on in later copies of its record, and the first one then counts
-/// as done. If a later one is damaged, only the message that is sent again can replace it.
-bool may_have_lost_its_copy(const store_contents& contents, const local_send& batch,
-                            log_position position) {
+bool may_be_in_repeat_index(const store_contents& contents, const local_send& batch,
+                            wall_time_ms now) {
   return !batch.was_accepted
-         && (batch.topic.value == half_topic || batch.topic.value == timer_topic)
-         && std::ranges::any_of(contents.damage.all(),
-                                [&](const log_gap& gap) { return gap.begin > position; });
+         && (batch.sender_code != 0 || contents.repeats.expects_late_attempt(now));
 }
 
-/// The batch if it lies at `position`: as it was sent, message behind message.
-std::optional<earlier_send> batch_at(const store_contents& contents, const local_send& batch,
-                                     log_position position) {
-  if (position < batch.not_before || contents.deletions.covers(batch.topic.value, position)
-      || may_have_lost_its_copy(contents, batch, position))
-    return std::nullopt;
-  const log_position log_end{contents.log_end.load(std::memory_order_relaxed)};
-  const auto reading = contents.log.read(position);
-  auto stored = reading.bytes;
-  std::optional<earlier_send> result;
-  auto at = position;
-  for (auto drafts = batch.drafts.span(); !drafts.empty();) {
-    if (result && at == log_end) return result;
-    const auto sent = check_record(drafts);
-    const auto found = check_record(stored, body_check::crc); // a damaged one is to be sent again
-    // Older records have no checksum of their properties, but reads skip what recovery has listed
-    // as damaged.
-    if (sent.kind != record_kind::valid || found.kind != record_kind::valid
-        || contents.damage.covers(at))
-      return std::nullopt;
-    const auto& record = found.record;
-    // What has waited here goes to another queue if the topic's queues have changed meanwhile.
-    const bool is_in_place = record.queue == batch.queue || batch.was_accepted;
-    if (record.topic != batch.topic.value || !is_in_place || !is_same_write(record, sent.record))
-      return std::nullopt;
-    if (!result)
-      result =
-        earlier_send{{send_status::send_ok, record.offset, position, record.store_timestamp}};
-    result->stored_bytes += static_cast<std::size_t>(sent.size);
-    drafts = drafts.subspan(static_cast<std::size_t>(sent.size));
-    stored = stored.subspan(static_cast<std::size_t>(found.size));
-    result->end = at = at + found.size;
-  }
-  return result;
+/// Whether `repeat_index` may lack another attempt of the send.
+bool needs_key_index(const store_contents& contents, const local_send& batch,
+                     const record_view& sent, wall_time_ms now) {
+  constexpr wall_time_ms young_max = std::chrono::milliseconds{retry_window}.count() / 2;
+  return batch.repeated
+         || (batch.sender_code != 0 && sent.born_timestamp < now - young_max
+             && contents.config.message_index_enable);
 }
+
+/// Finds the records that other attempts of the sends in a batch have stored.
+class attempt_search {
+public:
+  attempt_search(const store_contents& contents, const local_send& batch, wall_time_ms now)
+      : contents_(contents), batch_(batch), now_(now) {}
+
+  /// For each draft in turn. Equal drafts of one request were meant, so a record is found once.
+  std::optional<stored_record> find_next(const record_view& sent) {
+    auto found = find(sent);
+    is_in_run_ = found.has_value();
+    if (!found) return found;
+    behind_last_ = found->record.position + found->record.size;
+    if (batch_.sender_code == 0) taken_.insert(found->record.position);
+    return found;
+  }
+
+private:
+  std::optional<stored_record> find(const record_view& sent) const {
+    const auto id = unique_key_of(sent);
+    if (id.empty()) return std::nullopt;
+    if (may_be_in_repeat_index(contents_, batch_, now_))
+      if (auto found = first_match(
+            contents_.repeats.ids().find(repeat_hash(repeat_name::id, sent_topic_of(sent), id)),
+            sent))
+        return found;
+    // An attempt has stored neighbours, so the index is needed only where such a run can begin.
+    if (!is_in_run_ || !needs_key_index(contents_, batch_, sent, now_)) return std::nullopt;
+    if (behind_last_)
+      if (auto found = first_match({*behind_last_}, sent)) return found;
+    return first_match(candidates(sent, id), sent);
+  }
+
+  void add_indexed(std::string_view topic, const record_view& sent, std::string_view id,
+                   std::vector<log_position>& to) const {
+    const auto newest = contents_.newest_time.load(std::memory_order_relaxed);
+    const auto born = std::max<wall_time_ms>(0, sent.born_timestamp); // any number, from a client
+    const auto hash = index_hash(java_hash(id, java_hash("#", java_hash(topic))));
+    const auto add = [&](const caf::expected<std::vector<log_position>>& found) {
+      if (found) to.insert(to.end(), found->begin(), found->end());
+    };
+    // Not verified: sends wait for it, and a miss costs only a duplicate.
+    add(contents_.index.find({hash, std::min(newest, born) - looked_back_max, INT64_MAX,
+                              same_hash_max, chain_steps_max, false}));
+    // A former master's last deliveries are at the end of the log, whatever its clock said.
+    if (batch_.was_accepted)
+      add(contents_.index.find_in_newest({hash, 0, INT64_MAX, same_hash_max, chain_steps_max}));
+  }
+
+  /// Records of the log that may be `sent`.
+  std::vector<log_position> candidates(const record_view& sent, std::string_view id) const {
+    std::vector<log_position> positions;
+    if (has_indexed_keys(contents_.config, sent)) {
+      add_indexed(batch_.topic.value, sent, id, positions);
+      if (has_become_due(sent)) add_indexed(timer_topic, sent, id, positions);
+      return positions;
+    }
+    const auto add_newest = [&](const stored_queue& queue) {
+      const auto max = queue.units.max();
+      const auto from = std::max(queue.units.min(), max + -units_looked_at_max);
+      if (const auto units = queue.units.read(from, static_cast<std::size_t>(max - from)))
+        for (const auto& unit : *units)
+          positions.push_back(unit.position);
+    };
+    if (batch_.was_accepted) { // the topic may have had other queues at the first attempt
+      for (const auto& queue : contents_.queues.of_topic(batch_.topic.value))
+        add_newest(*queue);
+    } else if (const auto queue = contents_.queues.find(batch_.topic.value, batch_.queue)) {
+      add_newest(*queue);
+    }
+    return positions;
+  }
+
+  /// An earlier attempt can have stored it as a timer.
+  bool has_become_due(const record_view& sent) const {
+    return !batch_.was_accepted && !find_property(sent.properties, past_delivery_property).empty();
+  }
+
+  /// D24: a transaction or timer goes on in later copies of its record, and the first one then
+  /// counts as done. If a later one is damaged, only the message that is sent again can replace it.
+  bool may_have_lost_its_copy(const record_view& stored) const {
+    return !batch_.was_accepted && (stored.topic == half_topic || stored.topic == timer_topic)
+           && std::ranges::any_of(contents_.damage.all(),
+                                  [&](const log_gap& gap) { return gap.begin > stored.position; });
+  }
+
+  bool is_attempt(const record_view& stored, const record_view& sent) const {
+    if (batch_.sender_code != 0) {
+      const auto mark = mark_of(stored);
+      return mark.expects_retry && !planted(bug::store_sdk_retry)
+             && (mark.window.count() > 0 || mark.sender_code == batch_.sender_code)
+             && is_same_sdk_send(stored, sent);
+    }
+    if (stored.topic != sent.topic)
+      return stored.topic == timer_topic && has_become_due(sent)
+             && sent_topic_of(stored) == sent.topic && is_same_write(stored, sent);
+    // What has waited here goes to another queue if the topic's queues have changed meanwhile.
+    return (stored.queue == batch_.queue || batch_.was_accepted) && is_same_write(stored, sent);
+  }
+
+  std::optional<stored_record> first_match(const std::vector<log_position>& positions,
+                                           const record_view& sent) const {
+    for (const auto position : positions) {
+      if (position < batch_.not_before || taken_.contains(position)) continue;
+      auto stored = read_first_copy(contents_, position);
+      if (stored && is_attempt(stored->record, sent) && !may_have_lost_its_copy(stored->record))
+        return stored;
+    }
+    return std::nullopt;
+  }
+
+  const store_contents& contents_;
+  const local_send& batch_;
+  wall_time_ms now_;
+  bool is_in_run_ = true; ///< this is the first draft, or the last one was found
+  std::optional<log_position> behind_last_;
+  std::set<log_position> taken_;
+};
+
+caf::error other_body(const record_view& sent, std::string_view first_id) {
+  constexpr std::size_t shown_bytes_max = 200;
+  return make_error(
+    error_reason::key_conflict,
+    "topic " + std::string{sent_topic_of(sent)} + " deduplicates, and message "
+      + std::string{first_id.substr(0, shown_bytes_max)} + " has the key '"
+      + std::string{deduplication_key_in(sent.properties).substr(0, shown_bytes_max)}
+      + "' with another body; give each message its own DEDUP_KEY, or a new id");
+}
+
+/// Judges the drafts of a batch in turn.
+class batch_search {
+public:
+  batch_search(const store_contents& contents, const local_send& batch, wall_time_ms now)
+      : contents_(contents), batch_(batch), now_(now), attempts_(contents, batch, now) {}
+
+  earlier_send run(const std::vector<record_view>& drafts) && {
+    for (const auto& sent : drafts) {
+      auto& one = result_.messages.emplace_back();
+      if (const auto attempt = attempts_.find_next(sent))
+        note(one, attempt->record, repeat_kind::retry);
+      else if (batch_.key_window.count() > 0 && !deduplication_key_in(sent.properties).empty())
+        find_key(one, sent);
+      if (one.first.repeat == repeat_kind::none && !batch_.only_finds) find_twin(one, drafts);
+      if (result_.conflict) break;
+    }
+    return std::move(result_);
+  }
+
+private:
+  void note(earlier_send::message& one, const record_view& stored, repeat_kind kind) {
+    one.first = first_copy_of(stored);
+    one.first.repeat = kind;
+    result_.end = std::max(result_.end, stored.position + stored.size);
+  }
+
+  /// A committed message with another body was accepted, so it cannot be refused any more.
+  void refuse_other_body(const record_view& sent, const record_view& first) {
+    if (!batch_.was_accepted) result_.conflict = other_body(sent, unique_key_of(first));
+  }
+
+  void find_key(earlier_send::message& one, const record_view& sent) {
+    const key_query query{sent_topic_of(sent), deduplication_key_in(sent.properties),
+                          batch_.key_window, now_};
+    const auto holders = find_key_holders(contents_, query);
+    for (const auto& holder : holders) {
+      if (!has_same_body(holder.record, sent)) continue;
+      const bool is_own =
+        unique_key_of(holder.record) == unique_key_of(sent)
+        && (batch_.sender_code != 0 || holder.record.born_timestamp == sent.born_timestamp);
+      note(one, holder.record, is_own ? repeat_kind::retry : repeat_kind::same_key);
+      one.is_stored_again = sent.topic == half_topic && !batch_.only_finds;
+      return;
+    }
+    if (!holders.empty()) return refuse_other_body(sent, holders.front().record);
+    if (batch_.was_accepted) return;
+    for (const auto& half : find_open_halves(contents_, query)) {
+      if (!has_same_body(half.record, sent))
+        refuse_other_body(sent, half.record);
+      else if (batch_.only_finds) // its commit would not find a copy on another broker
+        result_.conflict = make_error(errc::service_not_available,
+                                      "transaction " + std::string{unique_key_of(half.record)}
+                                        + " has this deduplication key, and is open; try again");
+      result_.may_conflict_end = static_cast<bool>(result_.conflict);
+    }
+  }
+
+  /// A gateway joins the sends that arrive together, and an application can repeat a key at once.
+  void find_twin(earlier_send::message& one, const std::vector<record_view>& drafts) {
+    const auto number = result_.messages.size() - 1;
+    const auto& sent = drafts[number];
+    const auto earlier = [&](auto& numbers, std::string_view name) -> const record_view* {
+      const auto first = numbers.try_emplace(name, number).first->second;
+      return first == number || name.empty() ? nullptr : &drafts[first];
+    };
+    const auto* first = batch_.sender_code != 0 ? earlier(ids_, unique_key_of(sent)) : nullptr;
+    auto kind = repeat_kind::retry;
+    if (first == nullptr || !is_same_sdk_send(*first, sent)) {
+      if (batch_.key_window.count() == 0) return;
+      first = earlier(keys_, deduplication_key_in(sent.properties));
+      if (first == nullptr) return;
+      if (!has_same_body(*first, sent)) return refuse_other_body(sent, *first);
+      if (sent.topic == half_topic) return;
+      kind = repeat_kind::same_key;
+    }
+    one.first.repeat = kind;
+    one.first.first_id = unique_key_of(*first);
+    one.twin = static_cast<std::size_t>(first - drafts.data());
+  }
+
+  const store_contents& contents_;
+  const local_send& batch_;
+  wall_time_ms now_;
+  attempt_search attempts_;
+  std::map<std::string_view, std::size_t> ids_, keys_; ///< of the new messages
+  earlier_send result_;
+};
 
 } // namespace
 
-std::optional<earlier_send> find_earlier_send(const store_contents& contents,
-                                              const local_send& batch) {
-  const auto first = check_record(batch.drafts.span());
-  if (first.kind != record_kind::valid) return std::nullopt;
-  const auto key = unique_key_of(first.record);
-  if (key.empty()) return std::nullopt;
-  for (const auto position : candidates(contents, batch, first.record, key))
-    if (auto found = batch_at(contents, batch, position)) return found;
-  return std::nullopt;
+std::optional<std::int32_t> repeat_mark_for(const local_send& batch) {
+  const auto& topic = batch.topic.value;
+  // A half message that stays open, or a moved key.
+  if (batch.was_accepted && (topic == half_topic || topic == repeats_topic)) return std::nullopt;
+  const bool may_come_again = !batch.was_accepted && (batch.sender_code != 0 || batch.repeated);
+  if (!may_come_again && batch.key_window.count() == 0) return 0;
+  if (topic == timer_topic && recall_by(check_record(batch.drafts.span()).record)) return 0;
+  // While its key is held, that finds the retries of all but a half message.
+  const bool is_found_by_key = batch.key_window >= retry_window && topic != half_topic;
+  return flag_bits_of({may_come_again && !is_found_by_key, batch.key_window, batch.sender_code});
 }
 
-local_send rest_of(const local_send& batch, std::size_t stored_bytes) {
-  auto rest = batch;
-  const auto drafts = batch.drafts.span().subspan(stored_bytes);
-  rest.drafts = byte_block{{drafts.begin(), drafts.end()}};
-  rest.count = 0;
-  for (auto left = drafts; !left.empty(); ++rest.count)
-    left = left.subspan(static_cast<std::size_t>(check_record(left).size));
-  return rest;
+bool may_have_earlier_send(const store_contents& contents, const local_send& batch,
+                           wall_time_ms now) {
+  if (batch.repeated) return true;
+  const bool checks_ids = may_be_in_repeat_index(contents, batch, now);
+  const bool checks_keys = batch.key_window.count() > 0;
+  if (!checks_ids && !checks_keys) return false;
+  const auto& index = contents.repeats;
+  std::vector<std::uint64_t> hashes;
+  if (batch.count > 1) hashes.reserve(static_cast<std::size_t>(batch.count));
+  bool is_known = false;
+  const auto look_up = [&](const position_table& table, std::uint64_t hash) {
+    is_known = is_known || table.contains(hash);
+    if (batch.count > 1) hashes.push_back(hash);
+  };
+  for_each_record(batch.drafts.span(), [&](const record_view& sent) {
+    const auto topic = sent_topic_of(sent);
+    is_known |= needs_key_index(contents, batch, sent, now);
+    if (checks_ids) look_up(index.ids(), repeat_hash(repeat_name::id, topic, unique_key_of(sent)));
+    if (!checks_keys) return;
+    const auto key = deduplication_key_in(sent.properties);
+    look_up(index.keys(), repeat_hash(repeat_name::key, topic, key));
+    if (index.may_have_halves(now))
+      look_up(index.keys(), repeat_hash(repeat_name::half_key, topic, key));
+  });
+  std::ranges::sort(hashes);
+  return is_known || std::ranges::adjacent_find(hashes) != hashes.end();
+}
+
+earlier_send find_earlier_send(const store_contents& contents, const local_send& batch,
+                               wall_time_ms now) {
+  std::vector<record_view> drafts;
+  const bool is_valid = for_each_record(batch.drafts.span(), [&](const record_view& sent) {
+    if (sent.topic == batch.topic.value) drafts.push_back(sent);
+  });
+  if (!is_valid || std::cmp_not_equal(drafts.size(), batch.count)) return {}; // it is refused
+  auto result = batch_search{contents, batch, now}.run(drafts);
+  if (std::ranges::all_of(result.messages,
+                          [](const auto& one) { return one.first.repeat == repeat_kind::none; }))
+    result.messages.clear();
+  return result;
 }
 
 } // namespace cafmq

@@ -1,29 +1,51 @@
 #pragma once
 
+#include <caf/error.hpp>
+#include <cstddef>
 #include <optional>
+#include <vector>
 
 #include "actors/broker/store/store_contents.hpp"
 #include "messages/local_send.hpp"
 #include "messages/send_receipt.hpp"
 
+// Which messages of a batch are stored already (decision 0050). For the writer's thread.
+
 namespace cafmq {
 
-/// What an earlier attempt has stored of a batch.
+/// The bits of `repeat_mark` for the records of a batch; nullopt: they keep those of their drafts.
+std::optional<std::int32_t> repeat_mark_for(const local_send& batch);
+
+/// What the log has of a batch.
 struct earlier_send {
-  send_receipt receipt;         ///< of the whole batch
-  std::size_t stored_bytes = 0; ///< of its drafts; fewer than all: the log ends behind them,
-                                ///< because a crash tore the batch
-  log_position end{};           ///< behind the stored records, which differ in size from drafts
+  struct message {
+    /// With `repeat_kind::none`, the message is new. Else this is the receipt of its first copy.
+    stored_message first{};
+    /// Its first copy is the message of the same batch with this number, which has no place yet.
+    std::optional<std::size_t> twin{};
+    /// A half message with a key that is held. It is stored all the same, because its sender will
+    /// decide it, and a commit then finds the key.
+    bool is_stored_again = false;
+
+    bool is_to_be_stored() const { return first.repeat == repeat_kind::none || is_stored_again; }
+  };
+
+  std::vector<message> messages; ///< one for each draft; empty: all are new
+  log_position end;              ///< behind the last first copy
+  /// The batch must be refused, because a key has another body or cannot be decided yet.
+  caf::error conflict{};
+  bool may_conflict_end = false; ///< it is with an open transaction
 };
 
-/// nullopt when nothing was stored, or others came behind a torn batch, so that it cannot be
-/// completed. Messages are the same when unique key, born time and content are. Looks an hour back
-/// in the key index; without one at the last few thousand messages of the queue. For the writer's
-/// thread, which has published what it stored.
-std::optional<earlier_send> find_earlier_send(const store_contents& contents,
-                                              const local_send& batch);
+/// False: all messages are new. It reads no record, so a burst may be open.
+bool may_have_earlier_send(const store_contents& contents, const local_send& batch,
+                           wall_time_ms now);
 
-/// What is left of a batch behind its first `stored_bytes`.
-local_send rest_of(const local_send& batch, std::size_t stored_bytes);
+/// A message is a retry if its id and content are those of a stored one, and so is its born time
+/// or its `sender_code`. `repeat_index` finds that for `retry_window`. For a batch that is marked
+/// as repeated, or is that old, the key index finds it for an hour; without that index, the last
+/// few thousand messages of the queue are read. Pre: all that is stored is published.
+earlier_send find_earlier_send(const store_contents& contents, const local_send& batch,
+                               wall_time_ms now);
 
 } // namespace cafmq

@@ -63,6 +63,8 @@ void take_manifest_line(manifest_line line, store_manifest& to) {
     to.place = line.rest;
   } else if (keyword == "unindexed") {
     to.lacks_keys = true;
+  } else if (keyword == "marked") {
+    to.marked_from = log_position{next()};
   } else if (keyword == "index") {
     to.synced.index_ends.push_back({next()});
   } else if (keyword == "retained") {
@@ -95,6 +97,7 @@ std::string write_manifest(const store_manifest& manifest) {
                      synced.end.value, manifest.acknowledged.value});
   add_manifest_line(lines, "directory", {}, manifest.fingerprint);
   if (!manifest.place.empty()) add_manifest_line(lines, "place", {}, manifest.place);
+  if (manifest.marked_from) add_manifest_line(lines, "marked", {manifest.marked_from->value});
   if (manifest.lacks_keys) add_manifest_line(lines, "unindexed", {});
   for (const auto& [name, one] : synced.queues)
     add_manifest_line(lines, "queue",

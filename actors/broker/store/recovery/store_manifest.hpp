@@ -78,6 +78,8 @@ struct store_manifest {
   bool lacks_keys = false; ///< the store has run without messageIndexEnable
   /// Where the store was when it last had the right to delete the objects of its tier.
   std::string place{};
+  /// No record before it has a `repeat_mark` that still counts. nullopt: none at all has.
+  std::optional<log_position> marked_from{};
 
   bool operator==(const store_manifest&) const = default;
 };

@@ -25,7 +25,7 @@ bool holds_deferred(std::string_view topic) {
 }
 
 /// The topic that a producer has sent the message to. Empty: it is a recall or a decision.
-std::string sent_topic_of(const record_view& record) {
+std::string charged_topic_of(const record_view& record) {
   auto topic =
     holds_deferred(record.topic) ? own_topic_of(record.properties) : std::string{record.topic};
   if (!has_trusted_origin(topic)) return topic;
@@ -201,7 +201,7 @@ void pending_sizes::add(const pass& now, const record_view& record, source& to) 
     return subtract_at(to, decided->parked);
   const bool is_timer = record.topic == timer_topic;
   const auto due = is_timer ? timer_code(record.properties) : 0;
-  const auto topic = sent_topic_of(record);
+  const auto topic = charged_topic_of(record);
   if (topic.empty() || now.deletions.covers(topic, record.position)
       || waits_for_deleted_topic(record, now.deletions)
       || (is_timer && now.mark.covers(record.offset, due)))
@@ -270,7 +270,7 @@ bool pending_sizes::has_expired(const record_view& record, const topic_deletions
   const local_queue queue{{std::string{record.topic}}, record.queue};
   if (!holds_deferred(record.topic) && !is_retry_topic(queue.topic)) return false;
   if (waits_for_deleted_topic(record, deletions)) return true;
-  const topic_name topic{sent_topic_of(record)};
+  const topic_name topic{charged_topic_of(record)};
   const std::lock_guard lock{mutex_};
   if (!consumers_.policies()->size_limits.contains(topic)
       && !deletions.covers(topic.value, record.position))

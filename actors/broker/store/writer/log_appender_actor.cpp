@@ -1,5 +1,6 @@
 #include "actors/broker/store/writer/log_appender_actor.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
@@ -47,48 +48,95 @@ caf::result<send_receipt> log_appender::take(const local_send& batch) {
     close_burst(); // a newer value may be in it
     const auto rest = without_outdated_copies(*store().contents(), batch);
     if (!rest) return rest.error();
-    return rest->batch.count > 0 ? take(rest->batch)
-                                 : confirm({rest->receipt, 0, store().end()}, batch);
+    return rest->batch.count > 0 ? take(rest->batch) : confirm(batch, rest->receipt, store().end());
   }
-  std::optional<earlier_send> earlier;
-  if (batch.repeated) {
-    close_burst(); // an earlier attempt may be in it
-    earlier = store().find_earlier(batch);
-    // What the sender concludes from it is logged behind that record, and is truncated with it.
-    if (batch.only_searches && earlier) return earlier->receipt;
-    if (batch.only_searches) return make_error(errc::message_not_found);
-    if (earlier && earlier->stored_bytes == batch.drafts.size()) return confirm(*earlier, batch);
-  }
-  if (auto refused = earlier ? caf::error{} : check_new(batch)) return refused;
-  if (auto refused = earlier ? caf::error{} : log_.size_limits.check(batch)) return refused;
-  // What a crash has left of a batch is completed, so that nothing of it is stored twice.
-  auto receipt =
-    store().append(earlier ? rest_of(batch, earlier->stored_bytes) : batch, log_.record_time());
+  const auto earlier = log_.repeats.find(batch);
+  if (earlier.conflict) return refuse_or_wait(batch, earlier);
+  if (!earlier.messages.empty()) return take_repeat(batch, earlier);
+  if (batch.only_searches) return make_error(errc::message_not_found);
+  if (batch.only_finds)
+    return receipt_of({}, std::vector<stored_message>(static_cast<std::size_t>(batch.count)));
+  auto receipt = append_new(batch);
+  if (!receipt) return std::move(receipt.error());
+  return respond_after_burst(batch, std::move(*receipt));
+}
+
+/// Adds messages that are no repeats to the burst.
+caf::expected<send_receipt> log_appender::append_new(const local_send& batch) {
+  if (batch.refusal) return batch.refusal;
+  if (auto refused = check_new(batch)) return refused;
+  if (auto refused = log_.size_limits.check(batch)) return refused;
+  if (auto refused = log_.repeats.check_room(batch)) return refused;
+  auto receipt = store().append(batch, log_.record_time());
   if (!receipt) {
     if (batch.was_accepted && code_of(receipt.error()) == errc::message_illegal)
       log_.reporter.drop({{store_alert::undeliverable, batch.count, sentence(receipt.error())}});
     append_failed(receipt.error());
-    return receipt.error();
+    return receipt;
   }
-  if (earlier) *receipt = earlier->receipt;
   if (batch.was_accepted)
     log_.role.note_delivery(receipt->first_position);
   else if (store().contents()->has_tier())
     log_.role.repeats().note_send(receipt->first_position, log_.self->clock().now());
-  auto promise = log_.self->make_response_promise<send_receipt>();
-  sends_.push_back(
-    {promise, *receipt, store().burst_end(), batch.wait_store, batch.taken, batch.needs_replicas});
   note(batch);
   open_burst();
+  return receipt;
+}
+
+/// Stores the messages of a batch that are new. D12: if that is refused, the others still get their
+/// receipts. Pre: no burst is open.
+caf::result<send_receipt> log_appender::take_repeat(const local_send& batch,
+                                                    const earlier_send& earlier) {
+  // What the sender concludes from it is logged behind that record, and is truncated with it.
+  if (batch.only_searches) return receipt_of({}, {earlier.messages.front().first});
+  // First, since a failed write takes the burst back. The response does not depend on the notes.
+  if (const auto notes = log_.repeats.report(batch, earlier)) {
+    if (store().append(*notes, log_.record_time())) open_burst();
+  }
+  const auto rest = new_part_of(batch, earlier);
+  std::vector<stored_message> added(static_cast<std::size_t>(rest.count));
+  if (rest.count == 0 || batch.only_finds)
+    return confirm(batch, receipt_of({}, merge_messages(earlier, added)), earlier.end);
+  const auto receipt = append_new(rest);
+  if (receipt)
+    return respond_after_burst(batch, receipt_of({}, merge_messages(earlier, receipt->messages)));
+  const auto is_stored = [](const auto& one) { return !one.is_to_be_stored() && !one.twin; };
+  // Its sender splits an invalid batch, and a broker repeats a whole one.
+  if (batch.was_accepted || code_of(receipt.error()) == errc::message_illegal
+      || std::ranges::none_of(earlier.messages, is_stored))
+    return receipt.error();
+  std::ranges::fill(added, failed_message(receipt.error()));
+  return confirm(batch, receipt_of({}, merge_messages(earlier, added)), earlier.end);
+}
+
+/// A remoting client sends a rollback one way, so its next send can overtake that.
+caf::result<send_receipt> log_appender::refuse_or_wait(const local_send& batch,
+                                                       const earlier_send& earlier) {
+  constexpr std::chrono::milliseconds wait_max{500}, interval{20};
+  if (!earlier.may_conflict_end || now() - batch.taken >= wait_max) return earlier.conflict;
+  auto promise = log_.self->make_response_promise<send_receipt>();
+  log_.self->delayed_send(log_.self, interval,
+                          posted_task{[this, promise, later = batch]() mutable {
+                            promise.delegate(commit_log_handle{log_.self}, std::move(later));
+                          }});
   return promise;
 }
 
-/// Answers a send that an earlier attempt has stored. It stays stored, whatever happens now.
-caf::result<send_receipt> log_appender::confirm(const earlier_send& earlier,
-                                                const local_send& batch) {
+caf::result<send_receipt> log_appender::respond_after_burst(const local_send& batch,
+                                                            send_receipt receipt) {
+  auto promise = log_.self->make_response_promise<send_receipt>();
+  sends_.push_back({promise, std::move(receipt), store().burst_end(), batch.wait_store, batch.taken,
+                    batch.needs_replicas});
+  return promise;
+}
+
+/// Answers a send that is stored already, when the log is as safe up to `end` as a new send would
+/// be. It stays stored, whatever happens now.
+caf::result<send_receipt> log_appender::confirm(const local_send& batch, send_receipt receipt,
+                                                log_position end) {
   auto promise = log_.self->make_response_promise<send_receipt>();
   log_.acknowledger.add(
-    {promise, earlier.receipt, earlier.end, batch.wait_store, batch.taken, batch.needs_replicas});
+    {promise, std::move(receipt), end, batch.wait_store, batch.taken, batch.needs_replicas});
   return promise;
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
+#include "actors/broker/store/indexes/earlier_send.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/writer/log_acknowledger_actor.hpp"
 #include "actors/broker/store/writer/writer_part_actor.hpp"
@@ -39,7 +40,12 @@ private:
   };
 
   caf::error check_new(const local_send& batch) const;
-  caf::result<send_receipt> confirm(const earlier_send& earlier, const local_send& batch);
+  caf::expected<send_receipt> append_new(const local_send& batch);
+  caf::result<send_receipt> take_repeat(const local_send& batch, const earlier_send& earlier);
+  caf::result<send_receipt> refuse_or_wait(const local_send& batch, const earlier_send& earlier);
+  caf::result<send_receipt> respond_after_burst(const local_send& batch, send_receipt receipt);
+  caf::result<send_receipt> confirm(const local_send& batch, send_receipt receipt,
+                                    log_position end);
   void open_burst();
   void note(const local_send& batch);
   void count_stored();

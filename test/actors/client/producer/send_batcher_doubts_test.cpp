@@ -114,29 +114,55 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: only neighbours are repeated together,
   CHECK(sends.idle());
 }
 
-TEST_CASE_FIXTURE(fixture, "send_batcher: what is under way to a silent broker goes to another "
-                           "within the timeout, but stays in a chosen queue") {
+TEST_CASE_FIXTURE(fixture, "D13: a send without a response stays at a broker that has a master") {
   sends.show(view_of({"a", "b"}, {"a", "b"}, 2), now);
-  const auto silence_max = config.send_msg_timeout / silent_part_of_timeout;
   send(1);
-  auto silent = next_batch();
-  send_chosen({.queue = {{"orders"}, {"a"}, {1}}});
-  CHECK(next_batch().broker == silent.broker);
-  sends.expire(now);
-  for (const auto start = now; now + 50ms < start + silence_max;) {
+  CHECK(next_batch().broker == link("a"));
+  SUBCASE("it is silent") {}
+  SUBCASE("its link is lost") { sends.show(view_of({"a", "b"}, {"b"}, 2), now); }
+  for (const auto start = now; now < start + config.send_msg_timeout;) {
+    CHECK(ends.empty());
     sends.expire(now += 50ms);
     CHECK(sends.take_batches().empty());
   }
-  sends.expire(now += 50ms);
+  REQUIRE(ends.size() == 1);
+  CHECK(ends[0].code == errc::outcome_unknown);
+}
+
+TEST_CASE_FIXTURE(fixture, "D13: a send without a response leaves a broker that has no master") {
+  sends.show(view_of({"a", "b"}, {"a", "b"}, 2), now);
+  send(1);
+  auto lost = next_batch();
+  sends.show(view_of({"b"}, {"b"}, 2), now);
+  sends.wake(now += return_wait);
   auto moved = next_batch();
   CHECK(moved.broker == link("b"));
-  CHECK(unique_key_in(moved) == unique_key_in(silent));
+  CHECK(unique_key_in(moved) == unique_key_in(lost));
   sends.succeeded(moved.number, {});
-  sends.succeeded(silent.number, {}); // too late: the send has ended
   CHECK(ends.size() == 1);
-  sends.expire(now += config.send_msg_timeout);
-  REQUIRE(ends.size() == 2);
-  CHECK(ends[1].code == errc::outcome_unknown);
+}
+
+TEST_CASE_FIXTURE(fixture,
+                  "send_batcher: each send gets the result that the receipt lists for it") {
+  sends.show(view_of({"a"}, {"a"}, 1), now);
+  send(1);
+  const auto first = next_batch();
+  send(3);
+  sends.succeeded(first.number, {});
+  const stored_message repeat{{2}, {40}, {4'000}, 0, 0, repeat_kind::same_key, "first id", {"b"}};
+  sends.succeeded(
+    next_batch().number,
+    receipt_of(
+      {}, {repeat, failed_message(make_error(errc::service_not_available)), {{0}, {1}, {100}}}));
+  REQUIRE(ends.size() == 4);
+  const auto& repeated = ends[1].results.at(0);
+  CHECK(repeated.is_repeat());
+  CHECK(repeated.msg_id() == "first id");
+  CHECK(repeated.queue() == message_queue{{"orders"}, {"b"}, {2}});
+  CHECK(repeated.queue_offset() == 40);
+  CHECK(ends[2].code == errc::service_not_available);
+  CHECK_FALSE(ends[3].results.at(0).is_repeat());
+  CHECK(ends[3].results.at(0).queue_offset() == 1);
 }
 
 TEST_CASE_FIXTURE(fixture,
