@@ -30,6 +30,7 @@ def pytest_addoption(parser):
     add("--for", dest="seconds", type=duration, help="soak: how long, such as 90s, 10m or 1h")
     add("--rate", type=float, default=20, help="soak: messages per second")
     add("--megabytes", type=int, default=5000, help="tier: of message bodies; the disks take three fifths of that in memory")
+    add("--keys", type=int, default=100_000, help="deduplication: how many keys the producers send under faults")
     add("--old", type=os.path.abspath, metavar="PROGRAM", help="upgrade, installing: the old release (default: that of .ci/last-release)")
     add("--image", type=os.path.abspath, metavar="FILE", help="installing: the archive of the container image")
     add("--package", type=os.path.abspath, metavar="FILE", help="installing: the program's .deb, or the portable archive")

@@ -14,6 +14,9 @@ ready. Its other output is its log.
     ID transact BODY                                       ID response commit|rollback|unknown
     ID check BODY                                          ID response commit|rollback
     ID problem REASON                                      ID response retry, after a pause
+
+test/deduplication uses the KIND `keyed` of Java, Go and Python, for which MESSAGE_GROUP is the deduplication key. Before `done`, the driver
+writes `0 receipt BODY MESSAGE_ID`, with the id that the broker has named.
 """
 
 import dataclasses

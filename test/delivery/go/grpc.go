@@ -39,6 +39,10 @@ func send(command sendCommand) {
 			check(transaction.RollBack())
 		}
 		return
+	case "keyed":
+		message.AddProperty("DEDUP_KEY", command.messageGroup)
+		reportReceipt(command.bodies, must(producer.Send(always, message))[0].MessageID)
+		return
 	case "delayed":
 		message.SetDelayTimestamp(time.Now().Add(time.Second))
 	case "ordered":

@@ -29,6 +29,8 @@ func (command consumeCommand) callListener(body []byte) bool {
 	return ask("listen", command.member, command.group, string(body)) == "success"
 }
 
+func reportReceipt(body, id string) { fmt.Println("0\treceipt\t" + body + "\t" + id) }
+
 func describe(problem any) string { return strings.Join(strings.Fields(fmt.Sprint(problem)), " ") }
 
 func check(err error) {

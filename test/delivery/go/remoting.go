@@ -64,6 +64,9 @@ func send(command sendCommand) {
 	case "ordered":
 		batch[0].WithProperty("__SHARDINGKEY", command.messageGroup)
 		result = must(ordered.SendSync(always, batch[0].WithShardingKey(command.messageGroup)))
+	case "keyed":
+		batch[0].WithProperty("DEDUP_KEY", command.messageGroup)
+		result = must(plain.SendSync(always, batch[0]))
 	case "transaction":
 		result = must(transactional.SendMessageInTransaction(always, batch[0])).SendResult
 	default:
@@ -71,6 +74,9 @@ func send(command sendCommand) {
 	}
 	if result.Status != primitive.SendOK {
 		panic(result)
+	}
+	if command.kind == "keyed" {
+		reportReceipt(command.bodies, result.TransactionID)
 	}
 }
 

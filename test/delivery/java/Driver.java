@@ -36,6 +36,10 @@ abstract class Driver {
     return response.join();
   }
 
+  static void reportReceipt(String... words) {
+    System.out.println("0\treceipt\t" + String.join("\t", words));
+  }
+
   interface Step {
     void run() throws Exception;
   }

@@ -31,6 +31,8 @@ public class GrpcDriver extends Driver {
       case "async" -> producer.sendAsync(message.build()).get();
       case "delayed" -> producer.send(message.setDeliveryTimestamp(System.currentTimeMillis() + 1_000).build());
       case "ordered" -> producer.send(message.setMessageGroup(command.messageGroup()).build());
+      case "keyed" -> reportReceipt(command.bodies(),
+          producer.send(message.addProperty("DEDUP_KEY", command.messageGroup()).build()).getMessageId().toString());
       case "transaction" -> {
         Transaction transaction = producer.beginTransaction();
         producer.send(message.build(), transaction);

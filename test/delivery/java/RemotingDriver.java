@@ -20,7 +20,7 @@ public class RemotingDriver extends Driver implements TransactionListener {
   private final String address;
   private final String user;
   private final AclClientRPCHook signer;
-  private final TransactionMQProducer producer;
+  final TransactionMQProducer producer;
 
   RemotingDriver(String[] arguments) throws Exception {
     address = arguments[0];
@@ -32,7 +32,7 @@ public class RemotingDriver extends Driver implements TransactionListener {
     producer.start();
   }
 
-  private void configure(ClientConfig client, String member) {
+  void configure(ClientConfig client, String member) {
     client.setNamesrvAddr(address);
     client.setInstanceName(user + "-" + member);
   }
@@ -65,6 +65,7 @@ public class RemotingDriver extends Driver implements TransactionListener {
       return;
     }
     if (command.kind().equals("delayed")) message.setDelayTimeLevel(1);
+    if (command.kind().equals("keyed")) message.putUserProperty("DEDUP_KEY", command.messageGroup());
     SendResult result = switch (command.kind()) {
       case "async" -> sendAsync(message);
       case "batch" -> producer.send(batch);
@@ -77,6 +78,7 @@ public class RemotingDriver extends Driver implements TransactionListener {
       default -> producer.send(message);
     };
     if (result.getSendStatus() != SendStatus.SEND_OK) throw new IllegalStateException(result.getSendStatus().name());
+    if (command.kind().equals("keyed")) reportReceipt(command.bodies(), result.getTransactionId());
   }
 
   private SendResult sendAsync(Message message) throws Exception {

@@ -57,6 +57,9 @@ def send(kind: str, topic: str, tag: str, message_group: str, body: str) -> None
         message.message_group = message_group
     if kind == "async":
         producer.send_async(message).result()
+    elif kind == "keyed":
+        message.add_property("DEDUP_KEY", message_group)
+        report("0", "receipt", body, producer.send(message).message_id)
     elif kind == "transaction":
         transaction = producer.begin_transaction()
         producer.send(message, transaction)
