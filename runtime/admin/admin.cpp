@@ -10,6 +10,7 @@
 #include "actors/rules/topic_attributes.hpp"
 #include "messages/admin/route_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/topic_retention.hpp"
 #include "messages/topic_size_limit.hpp"
 #include "runtime/admin/admin_result.hpp"
@@ -98,6 +99,10 @@ void topic_alteration::apply_to(topic_config& topic) const {
     topic.attributes[size_policy_attribute] = expire_size_policy;
   else if (expires_at_size_limit || size_limit_bytes == 0)
     topic.attributes.erase(size_policy_attribute);
+  if (deduplication_window == std::chrono::seconds{0})
+    topic.attributes.erase(deduplication_attribute);
+  else if (deduplication_window && deduplication_window != deduplication_window_of(topic))
+    topic.attributes[deduplication_attribute] = deduplication_window_text(*deduplication_window);
   if (type == message_type::any)
     merge_attributes(topic, {{message_type_attribute, std::nullopt}});
   else if (type)

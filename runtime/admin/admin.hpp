@@ -227,7 +227,8 @@ public:
   result<transaction_end> resolve_transaction(const std::string& id, transaction_state state);
 
   /// The message with this offset message id or unique key; of several with the key the newest.
-  /// `topic`: where to look for a key; empty: in all topics. Failure: message_not_found.
+  /// The id of a repeat finds its first copy. `topic`: where to look for a key; empty: in all
+  /// topics. Failure: message_not_found.
   result<received_message> view_message(const std::string& id, const topic_name& topic = {});
   /// What has become of a message: who has sent and consumed it, and which groups still have to.
   /// Parameters and failure as above.

@@ -56,6 +56,8 @@ struct topic_alteration {
   std::optional<std::int64_t> size_limit_bytes{};  ///< on each broker; zero: none
   /// At the size limit, the oldest messages expire even if they are unread. Else sends are refused.
   std::optional<bool> expires_at_size_limit{};
+  /// For so long it stores only one message with the same deduplication key. Zero: it stores all.
+  std::optional<std::chrono::seconds> deduplication_window{};
 
   void apply_to(topic_config& topic) const;
 };
@@ -284,10 +286,21 @@ struct traced_moment {
   std::string host; ///< of the client
 };
 
+/// A send that was not stored, because the broker had the message already.
+struct repeated_send {
+  wall_time_ms at = 0;
+  std::string host;      ///< of the client
+  std::string msg_id;    ///< that the client gave it
+  std::string key;       ///< its property DEDUP_KEY; empty: it has none
+  bool is_retry = false; ///< of the first send; else another send with its deduplication key
+};
+
 struct message_life {
   received_message message;
-  std::vector<message_mark> groups; ///< that have to do with its topic
-  std::vector<traced_moment> trace; ///< by time; empty when no client traces
+  std::vector<message_mark> groups;     ///< that have to do with its topic
+  std::vector<traced_moment> trace;     ///< by time; empty when no client traces
+  std::vector<repeated_send> repeats{}; ///< by time
+  bool has_more_repeats = false;        ///< than a broker returns for one query
 };
 
 /// A controller, and what it says or why it says nothing.

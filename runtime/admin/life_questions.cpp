@@ -153,6 +153,7 @@ message_life life_of(const cluster_questions& cluster, const std::string& id,
   for (const auto& broker : cluster.masters({.broker = life.message.broker()}))
     life.groups = marks_of(cluster, broker, life.message);
   life.trace = traces_of(cluster, life.message.msg_id());
+  add_repeats(cluster, life);
   return life;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/admin/message_questions.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <memory>
 #include <optional>
 #include <set>
@@ -8,11 +9,14 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/rules/definition_rules.hpp"
 #include "actors/rules/name_rules.hpp"
+#include "messages/admin/settings.hpp"
 #include "messages/codec/key_copies.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/compaction.hpp"
 #include "messages/consuming.hpp"
 #include "messages/names.hpp"
@@ -171,6 +175,92 @@ std::vector<topic_name> topics_to_search(const cluster_questions& cluster,
   return {topics.begin(), topics.end()};
 }
 
+/// Other topics hold what waits, has failed, or tells of a message.
+bool is_application_topic(const topic_name& topic) {
+  return !is_retry_topic(topic) && !is_dead_letter_topic(topic) && is_open_to_clients(topic)
+         && topic.value != trace_topic;
+}
+
+/// The newest message with this key, as RocketMQ's clients choose it. `topic`: empty for all.
+std::optional<received_message> newest_with_key(const cluster_questions& cluster,
+                                                const std::vector<broker_info>& masters,
+                                                const std::string& key, const topic_name& topic) {
+  auto searched =
+    topic.value.empty() ? topics_to_search(cluster, masters, key) : std::vector{topic};
+  // Its records have the ids of messages, but are none.
+  if (topic.value.empty()) std::erase(searched, topic_name{std::string{repeats_topic}});
+  std::ranges::stable_partition(searched, is_application_topic);
+  constexpr std::size_t at_once = 500;
+  for (std::span<const topic_name> rest{searched}; !rest.empty();) {
+    const auto some = rest.first(std::min(at_once, rest.size()));
+    const auto found = first_with_key(cluster, masters, some, key);
+    if (!found.empty()) return found.back();
+    rest = rest.subspan(some.size());
+  }
+  return std::nullopt;
+}
+
+/// Below the default of maxMsgsNumBatch, so that one more shows that the list is incomplete.
+constexpr std::int32_t repeats_listed_max = 50;
+
+struct found_note {
+  repeat_note note;
+  repeated_send send;
+};
+
+/// The newest notes of each master that have this id, as that of the repeat or of its first copy.
+std::vector<caf::expected<found_messages>> query_notes(const cluster_questions& cluster,
+                                                       const std::vector<broker_info>& masters,
+                                                       const std::string& id) {
+  return cluster.ask_all<found_messages>(
+    masters, cafmq::query_messages{{std::string{repeats_topic}}, id, repeats_listed_max + 1});
+}
+
+/// A broker without that topic says so only to users with a permission on it.
+bool lacks_notes(const caf::error& why) {
+  return code_of(why) == errc::topic_not_exist || code_of(why) == errc::no_permission;
+}
+
+std::vector<found_note> notes_in(const found_messages& found) {
+  std::vector<found_note> notes;
+  const auto messages = unpack(found.records, {});
+  auto message = messages.begin();
+  for_each_record(found.records.span(), [&](const record_view& record) {
+    const auto host = message++->born_host();
+    if (const auto note = read_repeat_note(record))
+      notes.push_back(
+        {*note,
+         {record.store_timestamp, host, note->id, note->key, note->kind == repeat_kind::retry}});
+  });
+  return notes;
+}
+
+/// Of a send with this id whose first copy has another one. `topic`: empty for all.
+std::optional<repeat_note> note_of_repeat(const cluster_questions& cluster,
+                                          const std::vector<broker_info>& masters,
+                                          const std::string& id, const topic_name& topic) {
+  std::optional<found_note> newest;
+  for (const auto& found : query_notes(cluster, masters, id)) {
+    if (!found) continue;
+    for (const auto& one : notes_in(*found))
+      if (one.note.id == id && one.note.first_id != id && !one.note.first_id.empty()
+          && (topic.value.empty() || one.note.topic == topic)
+          && (!newest || newest->send.at <= one.send.at))
+        newest = one;
+  }
+  return newest ? std::optional{newest->note} : std::nullopt;
+}
+
+/// How many records the broker returns for `query_notes`.
+std::int32_t note_limit_of(const cluster_questions& cluster, const broker_info& broker) {
+  auto limit = INT32_MAX;
+  if (const auto shown = cluster.try_broker<broker_settings>(broker, get_settings{})) {
+    const auto text = setting_in(*shown, "store.maxMsgsNumBatch").value_or("");
+    std::from_chars(text.data(), text.data() + text.size(), limit);
+  }
+  return std::min(limit, repeats_listed_max + 1);
+}
+
 } // namespace
 
 void refuse_not_found(const std::string& text, const std::vector<unreachable_broker>& missing) {
@@ -184,23 +274,53 @@ received_message view_message(const cluster_questions& cluster, const std::strin
   if (auto found = at_offset_id(cluster, id)) return std::move(*found);
   // A unique key looks like an offset id, but its address is that of a client.
   const auto masters = cluster.masters();
-  auto searched = topic.value.empty() ? topics_to_search(cluster, masters, id) : std::vector{topic};
-  // First where consumers get it: others hold what waits, has failed, or tells of it.
-  std::stable_partition(searched.begin(), searched.end(), [](const topic_name& each) {
-    return !is_retry_topic(each) && !is_dead_letter_topic(each) && is_open_to_clients(each)
-           && each.value != trace_topic;
-  });
-  constexpr std::size_t at_once = 500;
-  for (std::span<const topic_name> rest{searched}; !rest.empty();) {
-    const auto some = rest.first(std::min(at_once, rest.size()));
-    const auto found = first_with_key(cluster, masters, some, id);
-    if (!found.empty()) return found.back(); // the newest, as RocketMQ's clients do
-    rest = rest.subspan(some.size());
-  }
+  const auto found = newest_with_key(cluster, masters, id, topic);
+  // A repeat can have left a half message, or its client's trace.
+  const bool may_be_repeat =
+    !found || (topic.value.empty() && !is_application_topic({std::string{found->queue_topic()}}));
+  const auto repeat = may_be_repeat ? note_of_repeat(cluster, masters, id, topic) : std::nullopt;
+  if (found && !repeat) return *found;
+  if (repeat) // the first copy may still wait for its time
+    for (const auto& within : {repeat->topic, topic_name{}})
+      if (auto first = newest_with_key(cluster, masters, repeat->first_id, within))
+        return std::move(*first);
   // Brokers leave out the messages of other topics.
   const auto& user = cluster.core().config().access_key;
   const auto scope = user.empty() ? "" : " in the topics that user " + user + " may read";
-  refuse_not_found("there is no message with the id " + id + scope, cluster.find_masters().missing);
+  refuse_not_found((repeat
+                      ? "message " + id + " was a repeat, and there is no first copy with the id "
+                          + repeat->first_id
+                      : "there is no message with the id " + id)
+                     + scope,
+                   cluster.find_masters().missing);
+}
+
+/// After a drain, its target has the later notes. So all masters are asked.
+void add_repeats(const cluster_questions& cluster, message_life& life) {
+  const auto& message = life.message;
+  const auto id = message.msg_id();
+  const auto topic = is_open_to_clients({std::string{message.topic()}})
+                       ? message.topic()
+                       : message.property("REAL_TOPIC");
+  const auto masters = cluster.masters();
+  const auto answers = query_notes(cluster, masters, id);
+  auto& repeats = life.repeats;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const auto& found = answers[i];
+    if (!found && !lacks_notes(found.error()) && masters[i].name.value == message.broker())
+      refuse(masters[i], found.error());
+    if (!found) continue;
+    const auto before = repeats.size();
+    for (auto& one : notes_in(*found))
+      if (one.note.first_id == id && one.note.topic.value == topic)
+        repeats.push_back(std::move(one.send));
+    if (repeats.size() > before && found->count >= note_limit_of(cluster, masters[i]))
+      life.has_more_repeats = true;
+  }
+  std::ranges::stable_sort(repeats, {}, &repeated_send::at);
+  if (std::ssize(repeats) <= repeats_listed_max) return;
+  repeats.erase(repeats.begin(), repeats.end() - repeats_listed_max);
+  life.has_more_repeats = true;
 }
 
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id) {

@@ -16,6 +16,8 @@ namespace cafmq::administration {
 
 received_message view_message(const cluster_questions& cluster, const std::string& id,
                               const topic_name& topic);
+/// Sets `repeats` and `has_more_repeats` for the message of `life`.
+void add_repeats(const cluster_questions& cluster, message_life& life);
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id);
 
 // In scheduled_requests.cpp.

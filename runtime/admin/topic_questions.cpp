@@ -12,6 +12,7 @@
 #include "messages/admin/topic_configs.hpp"
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/name_server.hpp"
 #include "messages/send_receipt.hpp"
@@ -170,6 +171,7 @@ cluster_changes changes_in(const topic_alteration& change, wall_time_ms time) {
   if (change.size_limit_bytes) result[size_limit_attribute].time = time;
   if (change.expires_at_size_limit || change.size_limit_bytes == 0)
     result[size_policy_attribute].time = time;
+  if (change.deduplication_window) result[deduplication_attribute].time = time;
   topic_config changed;
   change.apply_to(changed);
   for (const auto& [name, value] : changed.attributes)

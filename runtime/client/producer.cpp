@@ -217,6 +217,7 @@ public:
     if (!sent) return sent.error();
     const auto unconfirmed = unconfirmed_error(sent->status());
     transaction_result outcome{sent->msg_id(), sent->queue()};
+    outcome.is_repeat = sent->is_repeat();
     outcome.state = outcome.local_state =
       unconfirmed ? transaction_state::rollback
                   : transaction_desk::guarded("the local transaction of message " + outcome.msg_id,

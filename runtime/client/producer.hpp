@@ -28,6 +28,8 @@ struct transaction_result {
   transaction_state state = transaction_state::unknown;
   /// What the local transaction has said.
   transaction_state local_state = transaction_state::unknown;
+  /// The topic had its deduplication key when it was sent, so its commit adds no second message.
+  bool is_repeat = false;
 };
 
 /// Sends messages. All functions may be called from any thread at once; no CAF needed. Sends of
@@ -56,7 +58,8 @@ public:
   /// message_illegal, invalid_parameter, topic_not_exist, no_name_server, broker_not_exist,
   /// client_closed, and what the broker refuses.
   result<send_result> send(const message& m);
-  /// All messages of one topic in one queue, with consecutive offsets, or none of them.
+  /// All messages of one topic in one queue, with consecutive offsets, or none of them. A topic
+  /// that deduplicates leaves out repeats, and stores each message at the broker of its key.
   result<std::vector<send_result>> send(std::span<const message> batch);
   /// Messages with one key go to one queue, and keep their order when the topic's queues change, as
   /// those of a message group do. The key is not stored.

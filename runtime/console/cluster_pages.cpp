@@ -2,6 +2,7 @@
 #include <charconv>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "actors/rules/client_software.hpp"
 #include "actors/rules/definition_rules.hpp"
@@ -10,6 +11,7 @@
 #include "config/version.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/codec/shallow_json.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/node_requests.hpp"
 #include "runtime/admin/reports/group_report.hpp"
@@ -212,6 +214,18 @@ std::vector<std::string> size_limits_in(const topic_description& topic) {
   return rows;
 }
 
+/// Several, if its brokers differ.
+std::vector<std::string> deduplication_windows_of(admin& cluster, const topic_name& topic) {
+  std::set<std::string> windows;
+  const auto settings = cluster.topic_settings(topic);
+  if (!settings) return {}; // no broker has it now, and the page says why
+  for (const auto& [broker, config] : *settings) {
+    const auto window = deduplication_window_of(config);
+    windows.insert(window.count() > 0 ? deduplication_window_text(window) : "none");
+  }
+  return {windows.begin(), windows.end()};
+}
+
 std::string show_topic(page_ground& ground, const page_request& request) {
   const topic_name topic{request.field("topic")};
   const auto found = value_of(ground.watch.cluster().describe_topic(topic));
@@ -246,6 +260,7 @@ std::string show_topic(page_ground& ground, const page_request& request) {
     .real("out", flow.out)
     .raw("queues", queues)
     .raw("sizeLimits", json_array(size_limits_in(found)))
+    .texts("deduplicationWindows", deduplication_windows_of(ground.watch.cluster(), topic))
     .raw("unreachable", array_of(found.unreachable,
                                  [](const unreachable_queues& one) {
                                    return json_line{}

@@ -225,8 +225,9 @@ std::string show_message(page_ground& ground, const page_request& request) {
     value_of(ground.watch.cluster().life_of(request.field("id"), {request.field_or("topic", "")}));
   if (!request.may_read(life.message)) throw unreadable_message();
   std::vector<std::string> moments, groups;
-  for (const auto& [at, who, what] : moments_of(life))
-    moments.push_back(json_line{}.number("at", at).text("who", who).text("what", what).str());
+  for (const auto& one : moments_of(life))
+    moments.push_back(
+      json_line{}.number("at", one.at).text("who", one.who).text("what", one.what).str());
   for (const auto& mark : life.groups)
     groups.push_back(json_line{}
                        .text("group", mark.group.value)

@@ -142,6 +142,15 @@ void add_traffic(family_list& to, const broker_traffic& traffic, const name_labe
   for (const auto& [topic, count] : traffic.rolled_back)
     to.count("rocketmq_rollback_messages_total", "Transactions that were rolled back",
              static_cast<double>(count), names.of(topic));
+  for (const auto& [kind, counts] :
+       {std::pair{"retry", &traffic.retries}, std::pair{"key", &traffic.repeated_keys}})
+    for (const auto& [topic, count] : *counts) {
+      auto with_kind = names.of(topic);
+      with_kind.push_back({"kind", kind});
+      to.count("cafmq_repeated_messages_total",
+               "Messages that were not stored again, because they were a retry or had a known key",
+               static_cast<double>(count), std::move(with_kind));
+    }
 }
 
 void add_usage(family_list& to, const std::map<topic_name, topic_usage>& topics,

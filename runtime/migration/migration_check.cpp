@@ -5,6 +5,7 @@
 
 #include "actors/gateway/attribute_check.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/remoting/json_values.hpp"
 
 namespace cafmq::migration {
@@ -62,6 +63,11 @@ void check_topics(const live_cluster& cluster, const cluster_state& state,
     if (const auto problem = gateway::check_attributes({attributes.begin(), attributes.end()}))
       to.push_back({true, subject, sentence(problem)});
     if (is_compacted(state, name)) check_compacted(cluster, state, name, to);
+    if (state.is_reverse && std::ranges::any_of(state.sources, [&](const master& one) {
+          return one.topics.contains(name)
+                 && deduplication_window_of(one.topics.at(name)).count() > 0;
+        }))
+      to.push_back({false, subject, "deduplicates, but Apache's brokers store every repeat"});
     if (!state.ordered.contains(name)) continue;
     if (consumers.broadcast.contains(name))
       to.push_back({true, subject,

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/names.hpp"
 #include "messages/transactions.hpp"
 
@@ -203,6 +204,7 @@ topic_config final_config(const cluster_state& cluster, const topic_name& topic)
                                      }) > 1)
     result.read_queues = result.write_queues = 1;
   std::erase_if(result.attributes, [](const auto& one) { return one.first.starts_with("cafmq."); });
+  if (cluster.is_reverse) result.attributes.erase(deduplication_attribute); // Apache refuses it
   result.perm = any_permission(cluster.sources, topic) | any_permission(cluster.targets, topic);
   return result;
 }

@@ -274,6 +274,18 @@ class Walks:
         self.browser.see("sends are refused")
         self.browser.see("128", ".figures")  # on two brokers
 
+    def try_deduplication(self):
+        self.stage.lines("topic", "create", "refunds")
+        self.page("topic?topic=refunds", "refunds")
+        self.browser.click("Change")
+        self.browser.click("More options")
+        self.browser.fill("Deduplication window", "90m")
+        self.browser.click("Change it")
+        self.browser.see("90m", ".figures")
+        first, _ = (self.stage.send("refunds", "17.50\n", "--dedup-key", "order-17")[0] for _ in range(2))
+        self.page(f"message?id={first['msgId']}")
+        self.browser.see("with the key order-17, which was not stored")
+
     def try_clients(self):
         """Native and remoting clients show their language and version, and a remoting member its queues."""
         own = f"CafMQ {self.stage.version()}"

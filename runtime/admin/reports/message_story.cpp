@@ -31,6 +31,12 @@ std::string text_of(const trace_record& record) {
   return {};
 }
 
+std::string text_of(const repeated_send& repeat) {
+  if (repeat.is_retry) return "retried the send, which was not stored again";
+  return "sent it again as message " + repeat.msg_id
+         + (repeat.key.empty() ? "" : " with the key " + repeat.key) + ", which was not stored";
+}
+
 } // namespace
 
 const char* name_of(message_state state) {
@@ -76,6 +82,12 @@ std::vector<moment> moments_of(const message_life& life) {
        + std::to_string(message.queue_offset())}};
   for (const auto& [record, host] : life.trace)
     moments.push_back({record.at, record.group + " at " + host, text_of(record)});
+  if (life.has_more_repeats && !life.repeats.empty())
+    moments.push_back({life.repeats.front().at, message.broker(),
+                       "lists only the newest " + std::to_string(life.repeats.size())
+                         + " repeats; there may be earlier ones"});
+  for (const auto& one : life.repeats)
+    moments.push_back({one.at, one.host, text_of(one), one});
   std::ranges::stable_sort(moments, {}, &moment::at);
   return moments;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@ struct moment {
   wall_time_ms at = 0;
   std::string who;
   std::string what;
+  std::optional<repeated_send> repeat{}; ///< if it tells of one
 };
 
 /// From its making on, by time.

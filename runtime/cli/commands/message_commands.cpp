@@ -310,7 +310,10 @@ void add_message_commands(CLI::App& app, action& chosen) {
   auto options = std::make_shared<message_options>();
 
   auto* show = message->add_subcommand("show", "Show all fields of one message");
-  show->add_option("ID", options->id, "Its offset message id or unique key")->required();
+  show
+    ->add_option("ID", options->id,
+                 "Its offset message id or unique key; that of a repeat finds its first copy")
+    ->required();
   show->add_option("--topic", options->topic,
                    "The topic to search for a unique key; default: all topics");
   add_client_options(*show, *options);

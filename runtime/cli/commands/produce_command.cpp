@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -8,7 +9,9 @@
 #include <optional>
 #include <set>
 
+#include "messages/deduplication.hpp"
 #include "messages/delay.hpp"
+#include "runtime/admin/admin.hpp"
 #include "runtime/cli/bench/load_generator.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/spoken_log.hpp"
@@ -19,6 +22,7 @@
 #include "runtime/cli/trace_environment.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -53,14 +57,7 @@ public:
   explicit receipts(bool as_json) : as_json_(as_json) {}
 
   void stored(const send_result& result) {
-    {
-      std::lock_guard lock{mutex_};
-      ++stored_;
-      auto& span = queues_.try_emplace(result.queue(), result.queue_offset(), 0, 0).first->second;
-      span.first = std::min(span.first, result.queue_offset());
-      span.last = std::max(span.last, result.queue_offset());
-      ++span.count;
-    }
+    count(result);
     if (!as_json_) return;
     const auto& queue = result.queue();
     printer_.print(json_line{}
@@ -71,6 +68,7 @@ public:
                      .text("brokerName", queue.broker.value)
                      .number("queueId", queue.id.value)
                      .number("queueOffset", result.queue_offset())
+                     .flag("repeat", result.is_repeat())
                      .str());
   }
 
@@ -80,6 +78,7 @@ public:
     {
       std::lock_guard lock{mutex_};
       ++transactions_[how];
+      if (result.is_repeat) ++repeated_transactions_;
       if (result.state != result.local_state && undecided_++ == 0)
         say("the broker has not confirmed the decision about transaction " + result.msg_id);
     }
@@ -90,6 +89,7 @@ public:
                        .text("topic", result.queue.topic.value)
                        .text("brokerName", result.queue.broker.value)
                        .number("queueId", result.queue.id.value)
+                       .flag("repeat", result.is_repeat)
                        .str());
   }
 
@@ -111,7 +111,8 @@ public:
 
   std::int64_t finished() const {
     std::lock_guard lock{mutex_};
-    return stored_ + failed_ + unknown_ + transactions_[0] + transactions_[1] + transactions_[2];
+    return stored_ + repeats_ + failed_ + unknown_ + transactions_[0] + transactions_[1]
+           + transactions_[2];
   }
   std::int64_t failures() const {
     std::lock_guard lock{mutex_};
@@ -126,11 +127,18 @@ public:
              + grouped(failed_ + unknown_) + ", "
              + grouped(static_cast<std::int64_t>(static_cast<double>(all) / seconds))
              + " per second\n"
+             + (repeated_transactions_ > 0
+                  ? "repeats " + grouped(repeated_transactions_)
+                      + ": the topic had their keys, so their commits add no message\n"
+                  : "")
              + (transactions_[0] > 0 ? "cafmq transaction list shows those that are open\n" : "");
     std::string text = "stored " + grouped(stored_) + ", failed " + grouped(failed_);
     if (unknown_ > 0) text += ", possibly stored " + grouped(unknown_);
-    text += ", " + grouped(static_cast<std::int64_t>(static_cast<double>(stored_) / seconds))
-            + " per second\n";
+    if (repeats_ > 0) text += ", repeats " + grouped(repeats_);
+    const auto acknowledged = static_cast<double>(stored_ + repeats_);
+    text += ", " + grouped(static_cast<std::int64_t>(acknowledged / seconds)) + " per second\n";
+    if (repeats_ > 0)
+      text += (repeats_ == 1 ? "the repeat" : "the first repeat") + first_repeat_ + "\n";
     text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
     for (const auto& [queue, span] : queues_)
       table.add({queue.broker.value, std::to_string(queue.id.value), grouped(span.count),
@@ -145,9 +153,28 @@ private:
     std::int64_t first, last, count;
   };
 
+  void count(const send_result& result) {
+    std::lock_guard lock{mutex_};
+    const auto& queue = result.queue();
+    if (result.is_repeat()) {
+      if (repeats_++ == 0)
+        first_repeat_ = " was stored earlier as message " + printable_line(result.msg_id())
+                        + ", in queue " + queue.broker.value + "/" + std::to_string(queue.id.value);
+      return;
+    }
+    ++stored_;
+    auto& span = queues_.try_emplace(queue, result.queue_offset(), 0, 0).first->second;
+    span.first = std::min(span.first, result.queue_offset());
+    span.last = std::max(span.last, result.queue_offset());
+    ++span.count;
+  }
+
   const bool as_json_;
   mutable std::mutex mutex_;
   std::int64_t stored_ = 0;
+  std::int64_t repeats_ = 0;                   ///< the topic had their deduplication keys
+  std::int64_t repeated_transactions_ = 0;     ///< likewise
+  std::string first_repeat_;                   ///< where its first copy is
   std::int64_t failed_ = 0;                    ///< not stored
   std::int64_t unknown_ = 0;                   ///< not confirmed
   std::int64_t undecided_ = 0;                 ///< transactions that have not ended as they should
@@ -295,11 +322,23 @@ std::optional<std::pair<std::string_view, std::string>> delay_of(const produce_o
   return std::pair{property::deliver_at, std::to_string(*time)};
 }
 
-exit_code produce(const produce_options& options) {
+/// Returns false if it is unknown, as for a topic that the first send creates.
+bool warn_unless_deduplicated(const client& shared, const std::string& topic) {
+  const auto settings = admin{shared}.topic_settings({topic});
+  if (!settings || settings->empty()) return false;
+  if (std::ranges::any_of(*settings, [](const auto& one) {
+        return deduplication_window_of(one.second).count() == 0;
+      }))
+    say("--dedup-key has no effect, because topic " + topic
+        + " does not deduplicate; to change that: cafmq topic update " + topic
+        + " --deduplicate 1h");
+  return true;
+}
+
+void check_combination(const produce_options& options, bool delay) {
   if (options.batch > 1 && options.mode == "oneway")
     throw command_failed(exit_code::wrong_use,
                          "a batch needs an acknowledgement: use --mode sync or async");
-  const auto delay = delay_of(options);
   if (options.batch > 1 && options.priority >= 0)
     throw command_failed(exit_code::wrong_use,
                          "messages with a priority are sent one at a time: omit --batch");
@@ -310,11 +349,18 @@ exit_code produce(const produce_options& options) {
     throw command_failed(exit_code::wrong_use,
                          "transactional messages are sent one at a time, and cannot be delayed: "
                          "omit --batch, --mode, --delay, --delay-level and --at");
+}
+
+exit_code produce(const produce_options& options) {
+  const auto delay = delay_of(options);
+  check_combination(options, delay.has_value());
   const auto values = client_settings(options);
   message_source source{options.source};
   stop_signal stop;
   receipts outcome{options.json};
   client shared{values.client, spoken_log()};
+  const bool is_topic_checked = options.source.deduplication_key.empty()
+                                || warn_unless_deduplicated(shared, options.source.topic);
   auto config = values.producer;
   if (!options.group.empty()) config.producer_group = options.group;
   producer to{shared, config};
@@ -349,6 +395,8 @@ exit_code produce(const produce_options& options) {
   to.flush();
   to.close();
   const std::chrono::duration<double> seconds = steady_clock::now() - started;
+  if (!is_topic_checked && outcome.failures() < taken)
+    warn_unless_deduplicated(shared, options.source.topic);
   if (source.skipped() > 0)
     std::fprintf(stderr,
                  "cafmq: %s empty lines were skipped, because a message needs a body; "
@@ -377,6 +425,12 @@ void add_delivery(CLI::App& command, produce_options& options) {
     ->type_name("TIME")
     ->excludes(level)
     ->excludes(delay);
+  command
+    .add_option("--dedup-key", options.source.deduplication_key,
+                "The deduplication key, for a topic with --deduplicate. Further messages get "
+                "KEY#2, KEY#3 and so on, so the same input is stored once")
+    ->type_name("KEY")
+    ->check([](const std::string& key) { return std::string{key.empty() ? "it is empty" : ""}; });
   command.add_option("--message-group", options.message_group,
                      "Messages of one group stay in one queue, in order");
   command
@@ -442,8 +496,10 @@ void add_produce_command(CLI::App& app, action& chosen) {
   add_client_options(*command, *options);
   command->footer(
     "--json prints one send result per line: status, msgId, offsetMsgId, topic, brokerName, "
-    "queueId, queueOffset; or status FAILED (not stored) or UNKNOWN (no response: possibly stored) "
+    "queueId, queueOffset, repeat; or status FAILED (not stored) or UNKNOWN (no response: possibly "
+    "stored) "
     "with code, error, messages.\n"
+    "A repeat is acknowledged with the id and place of its first copy.\n"
     "Standard error reports lost and restored broker connections, and a send rate below --rate.\n"
     "Exits with 1 if a message was not acknowledged.");
   command->callback([&chosen, options] { chosen = [options] { return produce(*options); }; });

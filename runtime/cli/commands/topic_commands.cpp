@@ -5,6 +5,7 @@
 #include <set>
 
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/topic_retention.hpp"
 #include "messages/topic_size_limit.hpp"
 #include "runtime/admin/compacted_topic.hpp"
@@ -32,6 +33,7 @@ struct topic_options : client_options {
   std::string retention;
   std::string size_limit;
   std::string at_limit;
+  std::string deduplicate;
   bool order = false;
   bool compacted = false;
   bool all = false;
@@ -51,6 +53,15 @@ std::int32_t permission_of(const std::string& text) {
   if (text == "w" || text == "2") return permission::write;
   if (text == "rw" || text == "wr" || text == "6") return permission::read_write;
   throw command_failed(exit_code::wrong_use, "--perm is r, w, rw, or RocketMQ's 4, 2, 6");
+}
+
+std::chrono::seconds window_of(const std::string& text) {
+  if (text == "none") return {};
+  const auto window = parse_retention(text);
+  if (!window || window->count() == 0 || *window > deduplication_window_max)
+    throw command_failed(exit_code::wrong_use,
+                         "--deduplicate is a time from 1s to 72h, such as 10m or 1h, or none");
+  return *window;
 }
 
 /// What the options say of a topic's shape.
@@ -77,6 +88,7 @@ topic_alteration wanted_change(const topic_options& options) {
                            "--size-limit is a size from 1K to 1024T, such as 500M or 10G, or none");
   }
   if (!options.at_limit.empty()) change.expires_at_size_limit = options.at_limit == "expire";
+  if (!options.deduplicate.empty()) change.deduplication_window = window_of(options.deduplicate);
   if (options.type.empty()) return change;
   change.type = parse_message_type(options.type);
   if (!change.type)
@@ -102,6 +114,15 @@ std::string size_limit_shown(const topic_config& config) {
   const auto limit = size_limit_of(config);
   if (limit.bytes == 0) return "none";
   return size_limit_text(limit.bytes) + ", then " + at_limit_word(limit.expires_oldest);
+}
+
+std::string window_shown(const topic_config& config) {
+  const auto window = deduplication_window_of(config);
+  return window.count() > 0 ? deduplication_window_text(window) : "none";
+}
+
+void add_window(json_line& line, const topic_config& config) {
+  line.number("deduplicationWindowSeconds", deduplication_window_of(config).count());
 }
 
 void add_size_limit(json_line& line, const size_limit& limit) {
@@ -133,6 +154,7 @@ json_line config_line(const broker_name& broker, const topic_config& config) {
     .flag("compacted", is_compacted(config))
     .text("retention", retention_shown(config));
   add_size_limit(line, size_limit_of(config));
+  add_window(line, config);
   return line;
 }
 
@@ -210,6 +232,7 @@ std::string shape_text(const topic_options& options) {
   if (!options.retention.empty()) text += " --retention " + options.retention;
   if (!options.size_limit.empty()) text += " --size-limit " + options.size_limit;
   if (!options.at_limit.empty()) text += " --at-limit " + options.at_limit;
+  if (!options.deduplicate.empty()) text += " --deduplicate " + options.deduplicate;
   return text + (options.order ? " --order" : "");
 }
 
@@ -288,12 +311,13 @@ exit_code update_existing(const topic_options& options) {
   });
   warn_unless_routed(changed.routed);
   text_table table{{"broker", "topic", "read queues", "write queues", "permission", "messages",
-                    "retention", "size limit"}};
+                    "retention", "size limit", "deduplication"}};
   for (const auto& [broker, config] : changed.brokers) {
     if (options.json) print(config_line(broker, config).str() + "\n");
     table.add({broker.value, config.topic.value, std::to_string(config.read_queues),
                std::to_string(config.write_queues), permission_text(config.perm),
-               taken_messages(config), retention_shown(config), size_limit_shown(config)});
+               taken_messages(config), retention_shown(config), size_limit_shown(config),
+               window_shown(config)});
   }
   if (!options.json) print("updated\n" + table.render());
   return end_of_change(cluster, options, update_advice(options));
@@ -455,10 +479,11 @@ exit_code show_topic(const topic_options& options) {
     {"broker", "queue", "min offset", "max offset", "messages", "last stored", "state"}};
   auto cluster = open_admin(options);
   const auto topic = value_or_fail(cluster.describe_topic({options.topic}));
+  std::map<broker_name, topic_config> settings;
+  if (auto found = cluster.topic_settings({options.topic})) settings = std::move(*found);
   std::set<broker_name> compacted;
-  if (const auto settings = cluster.topic_settings({options.topic}))
-    for (const auto& [broker, config] : *settings)
-      if (is_compacted(config)) compacted.insert(broker);
+  for (const auto& [broker, config] : settings)
+    if (is_compacted(config)) compacted.insert(broker);
   for (const auto& [queue, bounds, perm] : topic.queues) {
     json_line line;
     line.text("topic", queue.topic.value)
@@ -470,6 +495,7 @@ exit_code show_topic(const topic_options& options) {
       .number("maxTimestamp", bounds.max_timestamp)
       .text("perm", permission_text(perm))
       .flag("compacted", compacted.contains(queue.broker));
+    if (settings.contains(queue.broker)) add_window(line, settings.at(queue.broker));
     if (options.json) print(add_usage(line, topic.usage.at(queue.broker)).str() + "\n");
     table.add(
       {queue.broker.value, std::to_string(queue.id.value), grouped(bounds.min.value),
@@ -483,6 +509,9 @@ exit_code show_topic(const topic_options& options) {
   auto text = table.render();
   for (const auto& [broker, usage] : topic.usage)
     text += usage_text(broker, usage);
+  for (const auto& [broker, config] : settings)
+    if (deduplication_window_of(config).count() > 0)
+      text += "deduplication window on " + broker.value + ": " + window_shown(config) + "\n";
   if (!options.json) print(text);
   return topic.unreachable.empty() ? exit_code::ok : exit_code::failed;
 }
@@ -535,6 +564,11 @@ void add_shape(CLI::App& command, topic_options& options) {
                 "When unconsumed messages fill the size limit: refuse sends, which is the default, "
                 "or expire the oldest messages unread")
     ->check(CLI::IsMember({"refuse", "expire"}));
+  command
+    .add_option("--deduplicate", options.deduplicate,
+                "For this long, such as 10m or 1h, store only one message with the same property "
+                "DEDUP_KEY, or else with the same id; at most 72h; none: store all")
+    ->type_name("TIME");
   command.add_flag("--order", options.order, "Mark it as an order topic");
 }
 
@@ -553,10 +587,10 @@ void add_topic_commands(CLI::App& app, action& chosen) {
     "The command can be repeated: an existing topic is not changed. Exits with 1 unless all "
     "masters have it as specified.\n"
     "Masters that join the cluster later get the topic, too, unless it was created with --broker.");
-  auto* update =
-    add(*topic, "update",
-        "Change queue counts, permission, retention or size limit; other settings are kept",
-        options, chosen, update_existing);
+  auto* update = add(*topic, "update",
+                     "Change queue counts, permission, retention, size limit or deduplication; "
+                     "other settings are kept",
+                     options, chosen, update_existing);
   update->add_flag("--drop-unread", options->drop_unread,
                    "Remove queues at once, including unconsumed messages");
   update->footer("With fewer queues, the removed ones accept no more messages, and the command "

@@ -1,9 +1,11 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 
 #include "runtime/admin/reports/message_story.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -24,8 +26,13 @@ exit_code trace(const trace_options& options) {
     for (const auto& one : moments) {
       auto line = json_line{}.number("at", one.at).text("who", one.who).text("what", one.what);
       if (!trace_id.empty()) line.text("traceId", trace_id);
+      if (one.repeat)
+        line.text("repeat", one.repeat->is_retry ? "RETRY" : "KEY")
+          .text("msgId", one.repeat->msg_id)
+          .text("firstMsgId", life.message.msg_id());
       print(line.str() + "\n");
     }
+    if (life.has_more_repeats) print(json_line{}.flag("hasMoreRepeats", true).str() + "\n");
     for (const auto& one : life.groups)
       print(json_line{}
               .text("group", one.group.value)
@@ -40,6 +47,9 @@ exit_code trace(const trace_options& options) {
     table.add({readable_time(one.at), one.who, one.what});
   for (const auto& one : life.groups)
     table.add({"now", "group " + one.group.value, text_of(one)});
+  const auto is_asked_for = [&](const repeated_send& one) { return one.msg_id == options.id; };
+  if (life.message.msg_id() != options.id && std::ranges::any_of(life.repeats, is_asked_for))
+    print("it was a repeat of message " + printable_line(life.message.msg_id()) + "\n");
   print(table.render());
   if (!trace_id.empty()) print("it belongs to trace " + std::string{trace_id} + "\n");
   if (life.trace.empty())
@@ -52,12 +62,14 @@ exit_code trace(const trace_options& options) {
 void add_trace_command(CLI::App& message, action& chosen) {
   auto options = std::make_shared<trace_options>();
   auto* command = message.add_subcommand(
-    "trace", "Show the history of a message, and which groups have consumed it");
+    "trace", "Show the history of a message, its repeats, and which groups have consumed it");
   command->add_option("ID", options->id, "Its offset message id or unique key")->required();
   command->add_option("--topic", options->topic,
                       "The topic to search for a unique key; default: all topics");
   add_client_options(*command, *options);
-  command->footer("Exits with 3 if there is no such message.");
+  command->footer("The id of a repeat leads to its first copy. With --json, the line of a repeat "
+                  "has repeat (RETRY or KEY), msgId and firstMsgId.\n"
+                  "Exits with 3 if there is no such message.");
   command->callback([&chosen, options] { chosen = [options] { return trace(*options); }; });
 }
 

@@ -95,6 +95,9 @@ message message_source::make(std::string body) {
   if (const auto tag = tag_of(body); !tag.empty()) made.set(property::tags, tag);
   for (const auto& [name, value] : properties_)
     made.set(name, value);
+  // The first has the key itself, because it is unknown whether more input follows.
+  if (const auto& key = options_.deduplication_key; !key.empty())
+    made.set(property::deduplication_key, made_ == 1 ? key : key + "#" + std::to_string(made_));
   made.body = std::move(body);
   return made;
 }

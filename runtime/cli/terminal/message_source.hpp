@@ -24,6 +24,7 @@ struct source_options {
   bool keep_line_ends = false;
   std::vector<std::string> tag_rules = {}; ///< TAG=REGEX; the first that is found in a line decides
   std::vector<std::string> properties = {}; ///< NAME=VALUE
+  std::string deduplication_key = {};       ///< of the first message; the next get KEY#2, KEY#3
 };
 
 /// Messages, one after the other: the lines of a file, or generated ones.

@@ -59,11 +59,18 @@ const topicDetails = rare(
       ['expire', 'let the oldest messages expire, even unread ones'],
     ],
   },
+  {
+    name: 'deduplicate',
+    label: 'Deduplication window',
+    placeholder: '10m, 1h, none',
+    help: 'For so long, it stores only one message with the same property DEDUP_KEY, or else with the same id.',
+  },
   ...brokerChoice,
 );
 const messageDetails = rare(
   {name: 'property', label: 'Properties', is: 'long', help: 'Each line is NAME=VALUE.'},
   {name: 'message-group', label: 'Message group', help: 'Its messages stay in order. A fifo topic needs one.'},
+  {name: 'dedup-key', label: 'Deduplication key', help: 'A topic that deduplicates stores it once.'},
   {name: 'priority', label: 'Priority', is: 'number'},
   {name: 'at', label: 'Deliver it at', is: 'time'},
   {

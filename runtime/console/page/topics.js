@@ -110,6 +110,7 @@ export const topicPage = {
         ['Stored', count(messages)],
         ['Size', sizeText(one.size)],
         ['Size limit', one.sizeLimits.length > 0 ? bytes(totalLimit(one)) : 'none'],
+        ['Deduplication', one.deduplicationWindows.join(', ') || '–'],
         ['Newest', ago(latest)],
         ['Queues', count(one.queues.length)],
       ),

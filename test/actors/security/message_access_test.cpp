@@ -5,6 +5,7 @@
 #include "actors/security/message_access.hpp"
 #include "config/broker_config.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/codec/trace_records.hpp"
 #include "messages/delay.hpp"
 
@@ -113,6 +114,27 @@ TEST_CASE("message_access: traces belong to their topic, and a consumer's to its
   CHECK_FALSE(is_read(reader(), own + "Recall\1wages\2"));
   CHECK_FALSE(is_read(reader(), trace_of(trace_kind::consumed, "")));
   CHECK(is_read(reader("Group:g"), trace_of(trace_kind::consumed, "")));
+}
+
+TEST_CASE("message_access: a query finds the notes of repeats of the topics that a user may read") {
+  byte_block::bytes notes;
+  for (const auto* topic : {"wages", "orders"}) {
+    byte_block::bytes sent;
+    encode_draft(sent, {.topic = topic, .body = "a"});
+    append_repeat_note(notes, check_record(sent).record, {.repeat = repeat_kind::same_key});
+  }
+  access_list rules;
+  rules.users["u"] = {.secret = "s", .entries = {{"Topic:orders", may_subscribe}}};
+  const auto user = *principal::authenticate(std::make_shared<access_list>(rules),
+                                             {"u", {}, [](std::string_view) { return true; }});
+  const topic_name topic{std::string{repeats_topic}};
+  CHECK_FALSE(authorize(user, "c", query_messages{topic, "id"}));
+  CHECK(authorize(user, "c", query_messages{{"wages"}, "id"}));
+  CHECK(authorize(user, "c", read_message{topic}));
+  const auto found = readable_part(user, found_messages{2, byte_block{std::move(notes)}});
+  REQUIRE(found.count == 1);
+  const auto note = read_repeat_note(check_record(found.records.span()).record);
+  CHECK(note.value().topic.value == "orders");
 }
 
 } // namespace message_access_test

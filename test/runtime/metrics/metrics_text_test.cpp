@@ -97,4 +97,15 @@ TEST_CASE("metrics_text: dead letters are counted from 0, so that the first one 
               R"(is_system="false"} 0)"));
 }
 
+TEST_CASE("metrics_text: repeats are counted by topic and kind") {
+  node_figures figures;
+  auto& traffic = figures.broker.emplace().traffic;
+  traffic.retries[{"orders"}] = 2;
+  traffic.repeated_keys[{"orders"}] = 3;
+  const auto text = web::metrics_text(figures, 10'000);
+  CHECK(text.contains("# TYPE cafmq_repeated_messages_total counter"));
+  CHECK(text.contains(R"(topic="orders",is_system="false",kind="retry"} 2)"));
+  CHECK(text.contains(R"(topic="orders",is_system="false",kind="key"} 3)"));
+}
+
 } // namespace metrics_text_test

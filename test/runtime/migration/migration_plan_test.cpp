@@ -44,6 +44,14 @@ TEST_CASE("migration_plan: the permissions say what comes next, wherever it was 
   CHECK(final_config(cluster_with(read, write), orders).perm == both);
 }
 
+TEST_CASE("migration_plan: a topic goes back to Apache without its deduplication window") {
+  auto cluster = cluster_with(both, absent);
+  cluster.sources[0].topics[orders].attributes["deduplication.window"] = "1h";
+  CHECK(final_config(cluster, orders).attributes.size() == 1);
+  cluster.is_reverse = true;
+  CHECK(final_config(cluster, orders).attributes.empty());
+}
+
 TEST_CASE("migration_plan: consumers of an ordered topic wait for empty and quiet old queues") {
   auto cluster = cluster_with(read, write);
   CHECK_FALSE(can_stop(cluster));

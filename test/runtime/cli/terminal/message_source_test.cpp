@@ -95,4 +95,17 @@ TEST_CASE("message_source: what cannot be used is said at once") {
                   std::invalid_argument);
 }
 
+TEST_CASE(
+  "message_source: each message has its own deduplication key, and the first the given one") {
+  test::temporary_directory directory;
+  message_source source{
+    {.topic = "t", .file = file_with(directory, "\none\n\none\ntwo"), .deduplication_key = "day"}};
+  std::vector<std::string> keys;
+  for (const auto& one : all(source))
+    keys.emplace_back(one.get(property::deduplication_key));
+  CHECK(keys == std::vector<std::string>{"day", "day#2", "day#3"});
+  message_source without{{.topic = "t", .count = 1}};
+  CHECK(all(without).at(0).properties.empty());
+}
+
 } // namespace message_source_test
