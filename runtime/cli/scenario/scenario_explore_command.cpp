@@ -379,19 +379,13 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
     ->excludes(seeds);
   command->add_option("--from", options->from, "The first seed; default: new seeds for each run");
   const std::map<std::string, scenario::family> families{
-    {"short", scenario::family::short_running},
-    {"long", scenario::family::long_running},
-    {"strict", scenario::family::strict},
-    {"grpc", scenario::family::grpc},
-    {"lanes", scenario::family::lanes},
-    {"liveness", scenario::family::liveness},
-    {"planned", scenario::family::planned},
-    {"crossings", scenario::family::crossings},
-    {"sites", scenario::family::sites},
-    {"durability", scenario::family::durability},
-    {"truncations", scenario::family::truncations},
-    {"losses", scenario::family::losses},
-    {"site-losses", scenario::family::site_losses}};
+    {"short", scenario::family::short_running}, {"long", scenario::family::long_running},
+    {"strict", scenario::family::strict},       {"grpc", scenario::family::grpc},
+    {"lanes", scenario::family::lanes},         {"liveness", scenario::family::liveness},
+    {"planned", scenario::family::planned},     {"crossings", scenario::family::crossings},
+    {"sites", scenario::family::sites},         {"durability", scenario::family::durability},
+    {"repeats", scenario::family::repeats},     {"truncations", scenario::family::truncations},
+    {"losses", scenario::family::losses},       {"site-losses", scenario::family::site_losses}};
   command
     ->add_option_function<std::string>(
       "--family",
@@ -399,7 +393,7 @@ void add_explore_command(CLI::App& scenario, action& chosen) {
       "Only short scenarios, long-running ones with retention and operator steps, strict ones "
       "that accept no loss, those strict ones that check liveness or that cross the features of "
       "the read path, or ones with gRPC clients, lanes, two sites, planned work, undone changes, "
-      "or power "
+      "repeated sends, or power "
       "failures and damaged machines. losses and site-losses are like strict and sites, with "
       "settings and steps that ask for a loss; default: the seed chooses short or long-running")
     ->check(CLI::IsMember(families));

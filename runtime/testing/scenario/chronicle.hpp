@@ -99,6 +99,8 @@ struct event {
   story_time waited{0};       ///< `begun` or `settled` at an SDK consumer: since that call began
   int attempt = 1;            ///< `begun` at an SDK consumer: as the broker has counted
   event_tag tag = event_tag::none;
+  bool is_repeat = false; ///< `acknowledged` at CafMQ's producer: as its result says
+  std::string id{};       ///< `acknowledged` with a deduplication key: the receipt's message id
 };
 
 inline event tagged(event_tag tag, event what) {
@@ -170,6 +172,8 @@ struct audit_entry {
     taken_over,        ///< the first master of a promoted site had this record
     recall_taken_over, ///< the same for the record of this message's recall
     expired_end,       ///< of the expired messages of a queue that have left the master's log
+    key_taken,         ///< a message or timer that was stored `length` after the beginning
+    key_lost,          ///< the same for one that was destroyed or set aside
   };
   story_time at{0};
   kind what;
@@ -184,6 +188,7 @@ struct audit_entry {
   /// For `replicated`, `holders` are the consumers that may have fetched older messages before.
   std::string successor{};
   std::vector<std::string> holders{};
+  std::int64_t stored_at = 0; ///< of a record, in milliseconds since 1970
 };
 /// What one replica returns of the compacted topics, from their first offsets on.
 struct compacted_replica {

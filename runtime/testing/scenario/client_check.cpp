@@ -5,6 +5,7 @@
 #include "messages/errors.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/names.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
 #include "runtime/testing/simulation/client_imitation.hpp"
 
 namespace cafmq::scenario {
@@ -41,6 +42,7 @@ public:
     }
     if (!member) check_deferral(path, std::get<sender_role>(client.does));
     if (!member) check_message_groups(path, client);
+    if (!member) check_outbox(path, std::get<sender_role>(client.does));
     if (!client.sdk.empty()) check_sdk(path, client);
     if (!client.imitates.empty()) check_imitation(path + "imitates", client);
     const auto native_only = member ? member->pops : std::get<sender_role>(client.does).asks;
@@ -91,6 +93,24 @@ private:
             "cannot be combined with batch, inOrder, transactions, delay or asks");
   }
 
+  void check_outbox(const std::string& path, const sender_role& sender) {
+    if (sender.sends_per_key == 0 && (sender.keys_per_round > 1 || !sender.outbox.empty()))
+      fault(path + "sendsPerKey", "is needed for keysPerRound and outbox");
+    if (sender.sends_per_key > 0
+        && (sender.asks.count() > 0 || type_of_topic(of_, sender.topic) == "LITE"))
+      fault(path + "sendsPerKey", "cannot be combined with asks or a topic of type LITE");
+    if (sender.reuses_id && sender.sends_per_key == 0 && window_of(of_, sender.topic).count() > 0)
+      fault(path + "reusesId", "gives all messages one deduplication key; add sendsPerKey");
+    const auto differs = [&](const client_role& client) {
+      const auto* other = std::get_if<sender_role>(&client.does);
+      return other != nullptr && other->outbox == sender.outbox
+             && (other->body_bytes != sender.body_bytes
+                 || other->message_groups != sender.message_groups);
+    };
+    if (!sender.outbox.empty() && std::ranges::any_of(of_.clients, differs))
+      fault(path + "outbox", "is shared with a producer that has another size or messageGroups");
+  }
+
   void check_imitation(const std::string& path, const client_role& client) {
     if (client.sdk.empty()
         && !(uses_remoting(client) && std::holds_alternative<member_role>(client.does)))
@@ -131,13 +151,19 @@ private:
                        .messages = own.messages,
                        .body_bytes = own.body_bytes,
                        .in_order = own.message_groups > 0,
+                       .delay = own.delay,
                        .transactions = own.transactions && uses_grpc(client),
                        .numbered = own.numbered,
+                       .reuses_id = own.reuses_id,
                        .message_groups = own.message_groups,
                        .tags = own.tags,
-                       .priorities = own.priorities})
-      fault(path + "sdk", "takes only every, messages, size, numbered, tags, priorities, inOrder "
-                          "with messageGroups, and for grpc transactions");
+                       .priorities = own.priorities,
+                       .sends_per_key = own.sends_per_key,
+                       .keys_per_round = own.keys_per_round,
+                       .outbox = own.outbox})
+      fault(path + "sdk", "takes only every, messages, size, numbered, tags, priorities, delay, "
+                          "reusesId, sendsPerKey, keysPerRound, outbox, inOrder with "
+                          "messageGroups, and for grpc transactions");
   }
 
   void check_message_groups(const std::string& path, const client_role& client) {

@@ -39,9 +39,10 @@ struct topic_role {
   std::vector<std::string> brokers{};
   std::string type{}; ///< FIFO, LITE or PRIORITY; empty: it takes all messages
   bool is_compacted = false;
-  bool is_static = false;             ///< as if `mqadmin updateStaticTopic` had created it
-  std::string size_limit{};           ///< on each broker, such as 8K; empty: none
-  bool expires_at_size_limit = false; ///< else sends are refused
+  bool is_static = false;                    ///< as if `mqadmin updateStaticTopic` had created it
+  std::string size_limit{};                  ///< on each broker, such as 8K; empty: none
+  bool expires_at_size_limit = false;        ///< else sends are refused
+  std::chrono::milliseconds deduplicates{0}; ///< its window, in whole seconds; 0: it does not
 
   bool operator==(const topic_role&) const = default;
 };
@@ -71,6 +72,10 @@ struct sender_role {
   std::int32_t keys = 0;       ///< in use at a time; see `key_of`
   std::int32_t tags = 0;       ///< its messages take turns among this many tags: t0, t1 and so on
   std::int32_t priorities = 0; ///< likewise
+  /// It sends each deduplication key so often, as an outbox does; 0: its messages have none.
+  std::int32_t sends_per_key = 0;
+  std::int32_t keys_per_round = 1; ///< it sends so many keys before it repeats them
+  std::string outbox{};            ///< senders with the same one share their keys; empty: its own
 
   bool operator==(const sender_role&) const = default;
 };

@@ -8,6 +8,7 @@
 #include "config/config_reader.hpp"
 #include "config/field_table.hpp"
 #include "config/nearest_name.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/errors.hpp"
 #include "messages/names.hpp"
 #include "runtime/testing/scenario/client_check.hpp"
@@ -211,6 +212,14 @@ private:
     if (topic.is_compacted
         && (topic.brokers.empty() ? broker_names(of_) : topic.brokers).size() > 1)
       fault(path + ".brokers", "must name one broker, because the topic is compacted");
+    const auto deletes_it = [&](const step& one) {
+      return one.what == deed::delete_topic && one.topic == topic.name;
+    };
+    if (topic.deduplicates > deduplication_window_max || topic.deduplicates.count() % 1'000 != 0)
+      fault(path + ".deduplicates", "must be whole seconds, up to 72h");
+    else if (topic.deduplicates.count() > 0
+             && (topic.is_static || std::ranges::any_of(of_.steps, deletes_it)))
+      fault(path + ".deduplicates", "cannot be combined with static, or with deleting the topic");
     for (const auto& broker : topic.brokers)
       if (!std::ranges::binary_search(brokers_, broker))
         miss(path + ".brokers", "broker", broker, brokers_);

@@ -71,6 +71,7 @@ std::vector<story_key> keys_of(topic_role& of) {
           {"compacted", &of.is_compacted},
           {"sizeLimit", &of.size_limit},
           {"expiresAtSizeLimit", &of.expires_at_size_limit},
+          {"deduplicates", &of.deduplicates},
           {"static", &of.is_static}};
 }
 
@@ -89,6 +90,9 @@ std::vector<story_key> keys_of(sender_role& of) {
           {"keys", &of.keys, optional, 0, int32_max},
           {"tags", &of.tags, optional, 0, 1'000},
           {"priorities", &of.priorities, optional, 0, 1'000},
+          {"sendsPerKey", &of.sends_per_key, optional, 0, 100},
+          {"keysPerRound", &of.keys_per_round, optional, 1, 10'000},
+          {"outbox", &of.outbox},
           {"reusesId", &of.reuses_id},
           {"messageGroups", &of.message_groups, optional, 0, 2'000},
           {"inOrder", &of.in_order}};

@@ -11,6 +11,7 @@
 #include "messages/delay.hpp"
 #include "messages/filter/property_filter.hpp"
 #include "messages/message.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
 
 namespace cafmq::scenario {
 
@@ -22,7 +23,12 @@ std::string message_body(const std::string& sender, std::int64_t number, std::in
 }
 
 message message_for(const std::string& sender, const sender_role& role, std::int64_t number) {
-  message one{{role.topic}, message_body(sender, number, role.body_bytes)};
+  message one{{role.topic},
+              message_body(outbox_of(sender, role), key_number_of(role, number), role.body_bytes)};
+  if (role.sends_per_key > 0) {
+    one.set(property::deduplication_key, deduplication_key_of(sender, role, number));
+    one.set(sent_as_property, message_body(sender, number, 0));
+  }
   if (role.delay.count() > 0) {
     const auto [name, value] = delay_property(role.delay);
     one.set(name, value);
@@ -40,7 +46,7 @@ message message_for(const std::string& sender, const sender_role& role, std::int
 
 std::string message_group_of(const sender_role& role, std::int64_t number) {
   if (role.message_groups == 0) return {};
-  return "customer-" + std::to_string(number % role.message_groups);
+  return "customer-" + std::to_string(key_number_of(role, number) % role.message_groups);
 }
 
 std::string key_of(const std::string& sender, const sender_role& role, std::int64_t number) {
@@ -128,8 +134,12 @@ std::string message_of(std::string_view body) {
   return std::string{body.substr(0, end)};
 }
 
+std::string message_of(std::string_view body, std::string_view properties) {
+  return name_in(body, find_property(properties, sent_as_property));
+}
+
 std::string stored_message_of(std::string_view body, std::string_view properties) {
-  const auto name = message_of(body);
+  const auto name = message_of(body, properties);
   return !name.empty() && properties.ends_with('\0') ? name + " with torn properties" : name;
 }
 

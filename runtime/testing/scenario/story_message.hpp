@@ -43,6 +43,12 @@ bool is_forgotten(std::int64_t number);
 std::string message_of(std::string_view body);
 /// Likewise for a record of a store. One with torn properties is a message that nobody has sent.
 std::string stored_message_of(std::string_view body, std::string_view properties);
+/// The name of a message that can be an outbox's, from its encoded properties.
+std::string message_of(std::string_view body, std::string_view properties);
+/// Likewise, from the value of `sent_as_property`.
+inline std::string name_in(std::string_view body, std::string_view sent_as) {
+  return sent_as.empty() ? message_of(body) : std::string{sent_as};
+}
 /// The number in it; 0: there is none.
 std::int64_t number_of(std::string_view message);
 

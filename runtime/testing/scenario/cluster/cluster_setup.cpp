@@ -2,6 +2,7 @@
 
 #include "messages/admin/topic_changes.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/static_topics.hpp"
 #include "messages/topic_size_limit.hpp"
@@ -27,7 +28,7 @@ std::string put_on_masters(const client& through, const story& of, const topic_r
       config.read_queues = config.write_queues = topic.queues;
       if (topic.is_compacted) config.attributes[cleanup_policy_attribute] = compaction_policy;
       if (!topic.type.empty()) config.attributes[message_type_attribute] = topic.type;
-      add_size_limit(topic, config);
+      add_attributes(topic, config);
       if (topic.is_static)
         config.attributes[static_mapping_attribute] =
           static_mapping_of(of, topic, topic.queues, one.name.value);
@@ -42,9 +43,12 @@ std::string put_on_masters(const client& through, const story& of, const topic_r
 
 } // namespace
 
-void add_size_limit(const topic_role& topic, topic_config& config) {
+void add_attributes(const topic_role& topic, topic_config& config) {
   if (!topic.size_limit.empty()) config.attributes[size_limit_attribute] = topic.size_limit;
   if (topic.expires_at_size_limit) config.attributes[size_policy_attribute] = expire_size_policy;
+  if (topic.deduplicates.count() > 0)
+    config.attributes[deduplication_attribute] =
+      deduplication_window_text(std::chrono::ceil<std::chrono::seconds>(topic.deduplicates));
 }
 
 std::string static_mapping_of(const story& of, const topic_role& topic, std::int32_t queues,
@@ -58,7 +62,8 @@ std::string static_mapping_of(const story& of, const topic_role& topic, std::int
 
 std::string ensure_topic(const client& through, const story& of, const topic_role& topic,
                          const std::string& broker) {
-  if (topic.is_static || topic.is_compacted || !topic.size_limit.empty())
+  if (topic.is_static || topic.is_compacted || !topic.size_limit.empty()
+      || topic.deduplicates.count() > 0)
     return put_on_masters(through, of, topic, broker);
   topic_alteration wanted{topic.queues, topic.queues};
   if (!topic.type.empty())

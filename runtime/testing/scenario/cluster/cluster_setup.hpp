@@ -13,7 +13,7 @@ namespace cafmq::scenario {
 std::string ensure_topic(const client& through, const story& of, const topic_role& topic,
                          const std::string& broker);
 
-void add_size_limit(const topic_role& topic, topic_config& config);
+void add_attributes(const topic_role& topic, topic_config& config);
 
 /// The attribute of a static topic on one broker name, as `mqadmin updateStaticTopic` sets it.
 std::string static_mapping_of(const story& of, const topic_role& topic, std::int32_t queues,

@@ -14,6 +14,7 @@
 #include "runtime/testing/scenario/explore/long_scenario.hpp"
 #include "runtime/testing/scenario/explore/random_copies.hpp"
 #include "runtime/testing/scenario/explore/random_trouble.hpp"
+#include "runtime/testing/scenario/explore/repeat_scenario.hpp"
 #include "runtime/testing/scenario/explore/site_scenario.hpp"
 #include "runtime/testing/scenario/explore/storage_scenario.hpp"
 #include "runtime/testing/scenario/explore/strict_scenario.hpp"
@@ -333,6 +334,7 @@ story invent_in_family(std::uint64_t seed, family of) {
   if (of == family::site_losses) return invent_sites(seed, site_moves::planned_or_forced);
   if (of == family::planned) return invent_planned(seed);
   if (of == family::durability) return invent_durability(seed);
+  if (of == family::repeats) return invent_repeats(seed);
   if (of == family::truncations) return invent_truncation(seed);
   if (of == family::lanes) return invent_lanes(seed);
   if (of == family::grpc) return invent_grpc(seed);
@@ -353,8 +355,9 @@ story invent(std::uint64_t seed) { return invent_short(seed, checking::lenient);
 story invent(std::uint64_t seed, family of) {
   auto made = invent_in_family(seed, of);
   // 13 is coprime to the periods of the families.
-  if (seed % 13 >= 10) made = with_deploy(std::move(made), seed);
+  if (seed % 13 >= 10 && of != family::repeats) made = with_deploy(std::move(made), seed);
   keep_index_for_compaction(made);
+  if (of == family::strict || of == family::sites) return with_deduplication(std::move(made), seed);
   return made;
 }
 

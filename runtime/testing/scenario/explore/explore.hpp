@@ -26,6 +26,7 @@ enum class family : std::uint8_t {
   site_losses,   ///< the same with forced moves, and with settings and steps that ask for a loss
   truncations,   ///< `invent_truncation`: a failover undoes a change, and its master returns
   durability,    ///< `invent_durability`: all machines lose power, or one returns damaged
+  repeats,       ///< `invent_repeats`: responses are lost, and outboxes send their keys again
 };
 inline constexpr std::uint64_t mixed_seeds_from = 1'000'000'000'000'000;
 story invent(std::uint64_t seed, family of);

@@ -24,8 +24,7 @@ bool applies(allowance which, const story& of) {
   if (of.is_lossless && std::ranges::count(off_if_lossless, which) > 0) return false;
   return !of.is_strict
          || (!allowance_table[static_cast<std::size_t>(which)].excuses_loss
-             && which != operator_election && which != repeated_release
-             && which != deduplication_window && which != moved_key);
+             && which != operator_election && which != repeated_release && which != moved_key);
 }
 
 std::string_view loss_advice(allowance which) {

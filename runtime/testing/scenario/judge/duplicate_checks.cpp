@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "messages/compaction.hpp"
-#include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
@@ -15,6 +14,7 @@
 #include "runtime/testing/scenario/judge/remoting_limits.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/judge/timeout_rules.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 
@@ -24,23 +24,27 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A broker looks for an earlier attempt among the messages of this time.
-constexpr auto deduplication_time = 1h;
-
 /// Lists one allowance for each additional copy that a message may have.
 class copy_rules {
 public:
   explicit copy_rules(const evidence& seen)
-      : seen_(seen), calendar_(seen.run), outages_(outages_of(seen.of, seen.run)) {}
+      : seen_(seen), absences_(absences_of(seen.of, seen.run)) {
+    // Each end of a link has an entry with the same times.
+    const auto servers = all_name_servers(seen.of);
+    const auto all = absences_;
+    std::erase_if(absences_, [&](const outage& one) {
+      const auto is_other_end = [&](const outage& other) {
+        return other.from == one.from && other.to == one.to
+               && std::ranges::count(servers, other.process) > 0;
+      };
+      return one.is_link && !one.process.empty() && std::ranges::none_of(all, is_other_end);
+    });
+  }
 
   /// Empty if the message has more copies than the faults explain. Pre: it has several.
   std::vector<allowance> explain(const message_fate& message) const {
     assert(message.stored_on.size() > 1);
-    const auto brokers = receivers_of(message);
     std::vector<allowance> reasons;
-    const bool is_grpc = uses_grpc(client_of(message));
-    if (!is_grpc && may_change_broker(message))
-      reasons.assign(brokers.size() - 1, allowance::resend_elsewhere);
     const auto add = [&](allowance why, std::int64_t copies) {
       reasons.insert(reasons.end(), static_cast<std::size_t>(copies), why);
     };
@@ -49,22 +53,12 @@ public:
     };
     add(allowance::resent_copy, std::ranges::count_if(message.audit, is_resent));
     add(allowance::key_copy, key_copies(message));
-    if (is_grpc)
-      add(allowance::grpc_resend, message.attempts - 1);
-    else if (client_of(message).sdk == "remoting") // Java makes up to three attempts
-      add(
-        allowance::remoting_resend,
-        seen_.faults.concern({client_of(message).name}, message.sent_at, seen_.send_ended(message))
-            || interruptions(seen_, message) > 0
-          ? 2 - std::min<std::int64_t>(2, std::ranges::count(reasons, allowance::resend_elsewhere))
-          : 0);
-    else if (uses_remoting(client_of(message)))
-      add(allowance::remoting_resend,
-          interruptions(seen_, message) + outages_met(message) + proxies_cut_off(message));
-    else
-      add(allowance::late_request, outages_met(message));
-    add(allowance::torn_batch, tears_met(message));
-    add(allowance::deduplication_window, outlasts_deduplication(message) ? 1 : 0);
+    if (window_of(seen_.of, seen_.role_of(message).topic) == 0s) {
+      if (client_of(message).sdk == "remoting")
+        add(allowance::remoting_resend, remoting_resends(message));
+      else
+        add(allowance::resend_elsewhere, resends_elsewhere(message));
+    }
     add(allowance::repeated_release, repeated_releases(message));
     const auto extra = message.stored_on.size() - 1;
     reasons.resize(reasons.size() < extra ? 0 : extra);
@@ -100,67 +94,35 @@ private:
     return asked.size() > brokers.size() ? asked : brokers;
   }
 
-  /// A send without a fixed queue leaves a broker that has exited, was replaced or is silent.
-  bool may_change_broker(const message_fate& message) const {
-    return !std::get<sender_role>(client_of(message).does).in_order
-           && (interruptions(seen_, message) > 0 || outages_met(message) > 0
-               || met_silence(message));
+  /// Java makes up to three attempts.
+  std::int64_t remoting_resends(const message_fate& message) const {
+    const bool is_disturbed =
+      seen_.faults.concern({client_of(message).name}, message.sent_at, seen_.send_ended(message));
+    return is_disturbed || interruptions(seen_, message) > 0 ? 2 : 0;
   }
 
-  /// A broker that answers nothing for a quarter of sendMsgTimeout is silent (send_batcher.hpp),
-  /// and all unanswered sends leave it together. On a busy machine that needs no fault.
-  bool met_silence(const message_fate& message) const {
-    const auto silence = milliseconds_in(client_of(message).settings, "sendMsgTimeout", 3s) / 4;
-    return std::ranges::any_of(seen_.messages, [&](const message_fate& first) {
-      return first.sender == message.sender && first.sent_at <= message.sent_at
-             && seen_.send_ended(first) >= message.sent_at
-             && calendar_.between(first.sent_at,
-                                  std::min(seen_.send_ended(first), seen_.send_ended(message)))
-                  >= silence;
-    });
+  /// Only the broker name that has an attempt finds its copy. A send leaves one without a master,
+  /// unless its application has chosen the queue.
+  std::int64_t resends_elsewhere(const message_fate& message) const {
+    if (seen_.role_of(message).in_order && !uses_grpc(client_of(message))) return 0;
+    const auto brokers = receivers_of(message);
+    const auto left = std::ranges::count_if(
+      brokers, [&](std::string_view one) { return lacked_master(one, message); });
+    return std::min(left, std::ssize(brokers) - 1);
   }
 
-  /// Freezes and link faults of the producer while the send was in flight, and freezes of a broker
-  /// that stored it. Each can break a connection whose bytes are read later (decision 0011).
-  std::int64_t outages_met(const message_fate& message) const {
-    return std::ranges::count_if(outages_, [&](const outage& one) {
-      const bool is_involved =
-        one.process.empty() || one.process == client_of(message).name
-        || (one.is_freeze
-            && std::ranges::count(message.stored_on, broker_name_of(seen_.of, one.process)) > 0);
-      return is_involved && one.from <= seen_.send_ended(message)
-             && one.to + one.latency >= message.sent_at;
-    });
-  }
-
-  /// A proxy that is cut off closes its connections. Its clients send again through another one,
-  /// and what it has passed on arrives when the link is back.
-  std::int64_t proxies_cut_off(const message_fate& message) const {
-    if (!seen_.of.proxies) return 0;
-    return std::ranges::count_if(seen_.of.name_servers, [&](const std::string& proxy) {
-      return std::ranges::any_of(outages_, [&](const outage& one) {
-        return one.process == proxy && one.from <= seen_.send_ended(message)
-               && one.to >= message.sent_at;
-      });
-    });
-  }
-
-  /// A disk fault left a part of the request. If other records follow it, all is stored again.
-  std::int64_t tears_met(const message_fate& message) const {
-    if (std::get<sender_role>(client_of(message).does).in_order) return 0;
-    return std::ranges::count_if(seen_.losses, [&](const disk_loss& loss) {
-      return loss.at >= message.sent_at && loss.at <= seen_.send_ended(message)
-             && std::ranges::count(message.stored_on, loss.broker) > 0
-             && !destroys(loss.what, step_destroys::store);
-    });
-  }
-
-  bool outlasts_deduplication(const message_fate& message) const {
-    const auto end = seen_.send_ended(message);
-    const auto time = calendar_.between(message.sent_at, end);
-    return time >= deduplication_time
-           || (interruptions(seen_, message) > 0
-               && clock_skew(seen_.of, end) >= deduplication_time);
+  /// While the send was in flight, its master was down, frozen, replaced, or cut off from a name
+  /// server.
+  bool lacked_master(std::string_view broker, const message_fate& message) const {
+    // The exit of a real process is recorded slightly before or after it happens.
+    const auto tolerance = seen_.run.end.has_read_disks ? 0ms : 100ms;
+    const auto from = message.sent_at - tolerance, to = seen_.send_ended(message) + tolerance;
+    const auto master = seen_.replicas.master_at(broker, from);
+    return master != seen_.replicas.master_at(broker, to)
+           || std::ranges::any_of(absences_, [&](const outage& one) {
+                return (one.process.empty() || one.process == master) && one.from <= to
+                       && one.to + one.latency >= from;
+              });
   }
 
   /// A log that was set back lacks the release, and repeats it. The first copy went with the rest,
@@ -183,8 +145,7 @@ private:
   }
 
   const evidence& seen_;
-  calendar calendar_;
-  std::vector<outage> outages_;
+  std::vector<outage> absences_; ///< of links, only those to a name server
 };
 
 /// Names the allowance for a message that a group got again.

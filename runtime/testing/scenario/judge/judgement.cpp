@@ -10,6 +10,7 @@
 #include "runtime/testing/scenario/judge/liveness_checks.hpp"
 #include "runtime/testing/scenario/judge/promises.hpp"
 #include "runtime/testing/scenario/judge/read_model.hpp"
+#include "runtime/testing/scenario/judge/repeat_checks.hpp"
 #include "runtime/testing/scenario/judge/run_summary.hpp"
 #include "runtime/testing/scenario/judge/storage_checks.hpp"
 #include "runtime/testing/scenario/report/event_sentence.hpp"
@@ -112,13 +113,21 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
   return verdicts;
 }
 
-} // namespace
-
-std::vector<verdict> judge(const story& of, const chronicle& run) {
+std::vector<verdict> verdicts_of(const story& of, const chronicle& run) {
   auto verdicts = lane_parents(of).empty() ? group_verdicts(of, run) : verdicts_with_lanes(of, run);
   for (const auto& one : model_verdicts(of, run))
     verdicts.push_back(one.is_kept && one.inputs == 0 ? unchecked(one, "the run had no such case")
                                                       : one);
+  return verdicts;
+}
+
+} // namespace
+
+std::vector<verdict> judge(const story& of, const chronicle& run) {
+  if (!has_repeats(of)) return verdicts_of(of, run);
+  auto repeats = resolve_repeats(of, run);
+  auto verdicts = verdicts_of(of, repeats.run);
+  std::ranges::move(repeats.verdicts, std::back_inserter(verdicts));
   return verdicts;
 }
 

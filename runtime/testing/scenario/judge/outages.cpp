@@ -45,7 +45,7 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
       const auto* heal = step_of(later);
       return heal && ends(*heal, *fault);
     });
-    if (fault->who.empty()) result.push_back({{}, what->at, to, false, fault->by});
+    if (fault->who.empty()) result.push_back({{}, what->at, to, false, fault->by, false, true});
     const bool is_to_client = std::ranges::any_of(of.clients, [&](const client_role& one) {
       return std::ranges::count(fault->who, one.name) > 0;
     });
@@ -53,7 +53,7 @@ std::vector<outage> outages_of(const story& of, const chronicle& run) {
       for (const auto& process : end == first_site || end == standby_site
                                    ? nodes_of_site(of, end == standby_site)
                                    : std::vector{end})
-        result.push_back({process, what->at, to, false, fault->by, is_to_client});
+        result.push_back({process, what->at, to, false, fault->by, is_to_client, true});
   }
   return result;
 }

@@ -16,6 +16,7 @@ struct outage {
   bool is_freeze = false;
   story_time latency{0};     ///< of a delayed link: its bytes arrive so much later, also after `to`
   bool is_to_client = false; ///< the other end of the link is a client
+  bool is_link = false;
 };
 
 /// Whether a process is a user's program: neither a node or a site, nor one of the clients.

@@ -30,6 +30,10 @@ caf::error check(const story& of) {
     if (const auto what = needs_virtual_time(one); !what.empty())
       return no_such_deed((one.line > 0 ? "line " + std::to_string(one.line) + ": " : "") + what
                           + end);
+  for (const auto& one : of.clients)
+    if (const auto* sender = std::get_if<sender_role>(&one.does);
+        sender && sender->sends_per_key > 0)
+      return no_such_deed("sendsPerKey of " + one.name + end);
   if (has_sdk_clients(of))
     return no_such_deed("a client with sdk is a model, and" + end
                         + R"(, or start the real client with "run")");

@@ -5,6 +5,8 @@
 #include "actors/gateway/grpc/call_headers.hpp"
 #include "actors/gateway/grpc/setup_translation.hpp"
 #include "actors/rules/client_traits.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
+#include "runtime/testing/scenario/story_message.hpp"
 #include "runtime/testing/simulation/simulated_sessions.hpp"
 
 namespace cafmq::scenario::sdk {
@@ -30,6 +32,12 @@ void name_sdk(pb::UA& agent, const grpc_traits& row) {
 }
 
 } // namespace
+
+std::string sent_name_of(const pb::Message& received) {
+  for (const auto& one : received.user_properties())
+    if (one.key() == sent_as_property) return one.value();
+  return message_of(received.body());
+}
 
 grpc_channel::grpc_channel(process& host, const pb::Settings& own, callback started)
     : host_(host), started_(std::move(started)) {

@@ -66,4 +66,7 @@ private:
   std::shared_ptr<connection> current_;
 };
 
+/// `shop 17`.
+std::string sent_name_of(const pb::Message& received);
+
 } // namespace cafmq::scenario::sdk

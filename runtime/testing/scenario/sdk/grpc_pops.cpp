@@ -194,7 +194,7 @@ private:
       topic = retry_topic_of({role_.group});
     }
     const auto place = gateway::grpc::decode_delivery(handle, topic);
-    return {message_of(received.body()),
+    return {sent_name_of(received),
             is_lite() ? own.lite_topic() : own.message_group(),
             {topic.value, place ? place->broker.value : "", own.queue_id(), own.queue_offset()},
             own.delivery_attempt(),

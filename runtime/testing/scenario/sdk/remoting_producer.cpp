@@ -90,7 +90,7 @@ private:
   remote::call request_for(const writable_queue& queue) const {
     const auto& name = host_.parts.role.name;
     auto one = message_for(name, role_, number_);
-    one.set(property::unique_key, name + "-" + std::to_string(number_));
+    if (!role_.reuses_id) one.set(property::unique_key, name + "-" + std::to_string(number_));
     std::string properties;
     for (const auto& [key, value] : one.properties)
       append_property(properties, key, value);

@@ -6,6 +6,7 @@
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/delay.hpp"
 #include "messages/metadata_log.hpp"
 #include "messages/names.hpp"
@@ -57,14 +58,15 @@ bool read_records(store_directory& disk, const std::string& path, const std::str
     into.end = std::max(into.end, record.position.value + checked.size);
     into.last_position = std::max(into.last_position, record.position.value);
     if (!is_segment) into.retained.insert(record.position.value);
-    if (record.topic == metadata_topic) continue;
-    const auto message = message_of(record.body);
+    if (record.topic == metadata_topic || record.topic == repeats_topic) continue;
+    const auto message = message_of(record.body, record.properties);
     into.records[{record.position.value, record.store_timestamp, message}] = {
       .what = audit_entry::kind::destroyed,
       .who = group_of(record),
       .message = message,
       .place = {std::string{record.topic}, broker, record.queue.value, record.offset.value},
-      .is_last = was_moved(record)};
+      .is_last = was_moved(record),
+      .stored_at = record.store_timestamp};
   }
   return true;
 }

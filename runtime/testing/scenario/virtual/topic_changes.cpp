@@ -55,7 +55,7 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
     config.attributes[message_type_attribute] = std::move(type);
   if (is_compacted(story_, topic)) config.attributes[cleanup_policy_attribute] = compaction_policy;
   const auto role = std::ranges::find(story_.topics, topic, &topic_role::name);
-  if (role != story_.topics.end()) add_size_limit(*role, config);
+  if (role != story_.topics.end()) add_attributes(*role, config);
   if (role != story_.topics.end() && role->is_static) {
     config.attributes[static_mapping_attribute] = static_mapping_of(story_, *role, queues, broker);
     how = reach::broker;

@@ -13,6 +13,7 @@
 #include "messages/batch_messages.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/record.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
 
 namespace cafmq::scenario {
@@ -34,6 +35,10 @@ namespace {
 
 message_place place_of(const message_queue& queue, std::int64_t offset) {
   return {queue.topic.value, queue.broker.value, queue.id.value, offset};
+}
+
+std::string sent_name_of(const received_message& message) {
+  return name_in(message.body(), message.property(sent_as_property));
 }
 
 // -- sending --------------------------------------------------------------------------------------
@@ -76,7 +81,10 @@ void report_stored(sender_state& state, const std::string& message, const sent_m
              text};
   if (const auto where = parse_offset_message_id(result.offset_msg_id))
     told.position = where->position.value;
-  if (state.role.delay.count() > 0) state.progress->timers.emplace(number_of(message), result);
+  told.is_repeat = result.is_repeat;
+  if (state.role.sends_per_key > 0) told.id = result.msg_id;
+  if (state.role.delay.count() > 0 && !result.is_repeat)
+    state.progress->timers.emplace(number_of(message), result);
   state.tell(std::move(told));
 }
 
@@ -117,8 +125,8 @@ void send_next(sender_pointer self) {
   std::vector<std::string> names;
   while (static_cast<std::int32_t>(batch.size()) < state.role.batch
          && (state.role.messages == 0 || progress.next < state.role.messages)) {
+    names.push_back(message_body(state.client, progress.next, 0));
     batch.push_back(message_for(state.client, state.role, progress.next++));
-    names.push_back(message_of(batch.back().body));
   }
   progress.is_done = state.role.messages > 0 && progress.next >= state.role.messages;
   if (batch.empty()) return;
@@ -167,7 +175,7 @@ caf::behavior sender_actor(sender_pointer self, sender_state start) {
   return {[=](next_send) { send_next(self); },
           [=](const check_transaction& question) {
             if (self->state.role.is_undecided) return transaction_checked{};
-            return transaction_checked{end_of(number_of(message_of(question.message().body())))};
+            return transaction_checked{end_of(number_of(sent_name_of(question.message())))};
           }};
 }
 
@@ -204,7 +212,7 @@ void reply(const producer_handle& answers, const received_message& question,
 consume_result finish(listener_state& state, const consume_batch& batch) {
   consume_result result{batch.delivery, {}, no_offset, {}};
   for_each_message(batch, [&](const received_message& message) {
-    const auto name = message_of(message.body());
+    const auto name = sent_name_of(message);
     const bool failed = fails(state.role, name, message.reconsume_times());
     if (failed)
       result.failed.push_back({message.queue_offset()});
@@ -226,7 +234,7 @@ caf::result<consume_result> begin(listener_pointer self, const consume_batch& ba
     state.tell({{},
                 happening::begun,
                 state.client,
-                message_of(message.body()),
+                sent_name_of(message),
                 place_of(batch.queue, message.queue_offset())});
     return true;
   });
@@ -278,7 +286,7 @@ void report_all(popping_state& state, happening what) {
       {{},
        what,
        state.client,
-       message_of(record.body),
+       message_of(record.body, record.properties),
        place_of({content.queue.topic, state.at_work.broker, content.queue.id}, record.offset.value),
        std::string{popped_text}});
   });
@@ -323,7 +331,7 @@ void finish_popped(popping_pointer self) {
   std::size_t at = 0;
   for_each_record(content.records.span(), [&](const record_view& record) {
     const auto delivery = content.deliveries.at(at++);
-    const auto name = message_of(record.body);
+    const auto name = message_of(record.body, record.properties);
     const auto has_failed = fails(state.role, name, delivery - 1);
     const bool gives_up = delivery > 1 && is_rejected(state.role, name);
     (gives_up     ? hopeless

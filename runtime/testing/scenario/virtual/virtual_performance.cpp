@@ -18,6 +18,7 @@
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
 #include "runtime/testing/scenario/virtual/served_state.hpp"
 #include "runtime/testing/scenario/virtual/storage_look.hpp"
+#include "runtime/testing/scenario/virtual/taken_keys.hpp"
 #include "runtime/testing/scenario/virtual/virtual_stage.hpp"
 
 namespace cafmq::scenario {
@@ -446,6 +447,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
     look_at_name_server(cluster_.system, cluster_.name_server(server), server, result);
   records_.look();
   result.audit = records_.take();
+  note_taken_keys(
+    cluster_, story_, [this](const auto& one) { return master_of(one); }, now(), result.audit);
   result.has_read_disks = true;
   for (const auto& broker : broker_names(story_))
     look_at_tier(broker, result);

@@ -118,10 +118,11 @@ TEST_CASE("allowances: a clock step expires a message only by its length, and af
   CHECK(outcome(told, nothing_acknowledged_is_lost) == "violated");
 }
 
-TEST_CASE("allowances: a link fault excuses a copy only of a send that it met") {
-  const auto with_cut = [](int from, int to, const std::string& client) {
+TEST_CASE("allowances: a link fault excuses a copy only of a send of Java's remoting client") {
+  const auto with_cut = [](int from, int to, const char* sdk) {
     told_run told;
-    told.does(from, deed::cut, {client, "broker-a"});
+    told.of.clients[0].sdk = sdk;
+    told.does(from, deed::cut, {"shop", "broker-a"});
     told.does(to, deed::heal, {});
     told.add(1'000, happening::sent, "shop", told_run::shop(0));
     told.add(1'100, happening::acknowledged, "shop", told_run::shop(0), told_run::place(1));
@@ -130,10 +131,10 @@ TEST_CASE("allowances: a link fault excuses a copy only of a send that it met") 
     told.stored(0, 1);
     return outcome(told, each_message_is_stored_once);
   };
-  CHECK(with_cut(1'001, 1'050, "shop") == "late-request=1");
-  CHECK(with_cut(1'001, 1'050, "billing-1") == "violated");
-  CHECK(with_cut(100, 900, "shop") == "violated");
-  CHECK(with_cut(1'200, 2'000, "shop") == "violated");
+  CHECK(with_cut(1'001, 1'050, "remoting") == "remoting-resend=1");
+  CHECK(with_cut(1'001, 1'050, "grpc") == "violated");
+  CHECK(with_cut(1'001, 1'050, "") == "violated");
+  CHECK(with_cut(1'200, 2'000, "remoting") == "violated");
 }
 
 TEST_CASE("allowances: a fault excuses no redelivery that came before it") {

@@ -252,10 +252,9 @@ TEST_CASE("each message is stored once: a dead broker may leave a copy, if there
   CHECK(keeps(told, each_message_is_stored_once));
   told.sender().in_order = true; // all to one queue
   CHECK_FALSE(keeps(told, each_message_is_stored_once));
-  told.does(9'000, deed::cut, {"shop", "broker-a"});
-  CHECK(keeps(told, each_message_is_stored_once)); // old bytes may be read late
-  told.stored(9, 10);
-  CHECK_FALSE(keeps(told, each_message_is_stored_once)); // but once
+  told.sender().in_order = false;
+  told.of.topics[0].deduplicates = std::chrono::hours{1}; // its id has one home
+  CHECK_FALSE(keeps(told, each_message_is_stored_once));
 }
 
 TEST_CASE("each message is stored once: a drain excuses no copy that the producer has not made") {
@@ -274,43 +273,25 @@ TEST_CASE("each message is stored once: a drain excuses no copy that the produce
   CHECK(keeps(told, each_message_is_stored_once));
 }
 
-TEST_CASE("each message is stored once: a busy broker that answers late may leave a copy, too") {
-  auto told = loses_from(10);
-  told.of.brokers.push_back({"broker-b"});
-  told.of.topics[0].brokers.clear();
-  told.add(9'500, happening::sent, "shop", told_run::shop(10));
-  told.add(10'249, happening::acknowledged, "shop", told_run::shop(10), told_run::place(10));
-  told.stored(10, 10);
-  store_on_other_broker(told, 10);
-  CHECK_FALSE(keeps(told, each_message_is_stored_once));
-  told.of.clients[0].settings = {"sendMsgTimeout=1000"};
-  CHECK(keeps(told, each_message_is_stored_once));
-  told.run.events.back().at += std::chrono::milliseconds{1};
-  told.of.clients[0].settings = {"sendMsgTimeout=10000"};
-  CHECK_FALSE(keeps(told, each_message_is_stored_once));
-  told.of.clients[0].settings.clear();
-  CHECK(keeps(told, each_message_is_stored_once));
-}
-
-TEST_CASE("each message is stored once: silence counts from the oldest unanswered send") {
-  const auto may_be_stored_twice = [](int first_told, int second_sent, int second_told) {
-    auto told = loses_from(10);
-    told.of.brokers.push_back({"broker-b"});
+TEST_CASE("each message is stored once: a send may leave only a broker name without a master") {
+  const auto may_be_stored_twice = [](const char* broker, const char* cut_from, int repaired) {
+    told_run told;
+    told.of.brokers = {{"broker-a"}, {"broker-b"}, {"broker-c"}};
     told.of.topics[0].brokers.clear();
-    told.add(9'500, happening::sent, "shop", told_run::shop(10));
-    told.add(second_sent, happening::sent, "shop", told_run::shop(11));
-    told.add(first_told, happening::acknowledged, "shop", told_run::shop(10), told_run::place(10));
-    told.add(second_told, happening::acknowledged, "shop", told_run::shop(11), told_run::place(11));
+    told.does(500, deed::cut, {broker, cut_from});
+    told.does(repaired, deed::heal, {});
+    told.add(1'000, happening::sent, "shop", told_run::shop(0));
+    told.add(3'000, happening::acknowledged, "shop", told_run::shop(0), told_run::place(0));
     std::ranges::stable_sort(told.run.events, {}, &event::at);
-    told.stored(10, 10);
-    told.stored(11, 11);
-    store_on_other_broker(told, 11);
+    told.stored(0, 0);
+    store_on_other_broker(told, 0);
     return keeps(told, each_message_is_stored_once);
   };
-  CHECK(may_be_stored_twice(10'250, 9'600, 10'250));
-  CHECK_FALSE(may_be_stored_twice(10'249, 9'600, 10'250));  // the broker answered in time
-  CHECK_FALSE(may_be_stored_twice(10'250, 9'600, 10'249));  // it was answered before the silence
-  CHECK_FALSE(may_be_stored_twice(10'250, 10'251, 10'300)); // it was sent afterwards
+  CHECK(may_be_stored_twice("broker-a", "name-server", 2'000));
+  CHECK_FALSE(may_be_stored_twice("broker-a", "name-server", 700));
+  CHECK_FALSE(may_be_stored_twice("broker-a", "shop", 2'000));
+  CHECK_FALSE(may_be_stored_twice("broker-a", "broker-b", 2'000));
+  CHECK_FALSE(may_be_stored_twice("broker-c", "name-server", 2'000));
 }
 
 TEST_CASE("nothing comes twice without a fault: not even when members come and close") {

@@ -5,7 +5,7 @@
 
 namespace cafmq::scenario::remoting_limits_test {
 
-TEST_CASE("remoting limits: a broker crash excuses one copy of a send that was in flight") {
+TEST_CASE("remoting limits: a broker crash excuses two copies of a send of Apache's client") {
   told_run told;
   const auto passes = [&] { return each_message_is_stored_once({told.of, told.run}).is_kept; };
   told.add(1'000, happening::sent, "shop", told_run::shop(0));
@@ -15,11 +15,18 @@ TEST_CASE("remoting limits: a broker crash excuses one copy of a send that was i
   told.stored(0, 1);
   CHECK_FALSE(passes());
   told.of.clients[0].settings = {"protocol=ROCKETMQ"};
+  CHECK_FALSE(passes());
+  told.of.clients[0].settings.clear();
+  told.of.clients[0].sdk = "remoting";
+  told.stored(0, 2);
   CHECK(passes());
-  SUBCASE("but not two") { told.stored(0, 2); }
+  SUBCASE("but not three") { told.stored(0, 3); }
+  SUBCASE("but not on a topic that deduplicates") {
+    told.of.topics[0].deduplicates = std::chrono::hours{1};
+  }
   SUBCASE("but not of a later send") {
-    told.goes_well(3'000, 2);
-    told.stored(2, 3);
+    told.goes_well(3'000, 3);
+    told.stored(3, 4);
   }
   CHECK_FALSE(passes());
 }
