@@ -12,7 +12,7 @@ from producers import BROKERS, COMMAND_SECONDS, GRPC_SDKS, TwoBrokers, command_o
 
 PRODUCERS = ("java-5.5.1-remoting", "java-5.5.1-proxy", "go-remoting", *GRPC_SDKS)
 TOPIC = "payments"
-OPEN_SENDS_MAX = 16  # of each producer
+OPEN_SENDS_MAX = 32  # of each producer
 KEYS_PER_FAULT = 5_000
 FAILURE_PAUSE_SECONDS = 0.2
 BEYOND_TIMEOUT_SECONDS = 4  # the clients wait 3 s for a response
