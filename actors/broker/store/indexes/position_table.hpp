@@ -3,13 +3,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "messages/ids.hpp"
 
 namespace cafmq {
 
-/// Maps hashes to log positions, each until a time. An entry takes 20 to 30 bytes. The table
+/// Maps hashes to log positions, each until a time. An entry takes about 25 bytes. The table
 /// consists of many small ones with open addressing, so that no growth or expiry takes long.
 class position_table {
 public:
@@ -18,7 +19,8 @@ public:
 
   /// `now`: entries that have expired by then may go.
   void add(std::uint64_t hash, log_position position, wall_time_ms until, wall_time_ms now);
-  bool contains(std::uint64_t hash) const;
+  /// It waits for the memory once, not for each hash.
+  bool contains_any(std::span<const std::uint64_t> hashes) const;
   /// Newest first. Only 40 bits of a hash count, and expired entries can be among them.
   std::vector<log_position> find(std::uint64_t hash) const;
   /// Removes the entries from `end` on.
@@ -27,7 +29,7 @@ public:
   void expire_some(wall_time_ms now);
 
   /// With the expired entries that are not removed yet.
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return size_ + waiting_count_; }
   std::size_t bytes() const;
 
 private:
@@ -47,11 +49,22 @@ private:
     void put(std::size_t slot, const entry& one);
   };
 
+  struct new_entry {
+    std::uint64_t hash = 0;
+    entry value;
+  };
+
+  void prefetch(std::uint64_t hash) const;
+  void insert_waiting();
   /// Leaves room for `extra` more.
   template <class Keeps>
   void rebuild(shard& one, std::size_t extra, Keeps keeps);
 
   std::array<shard, 256> shards_;
+  /// New entries wait here while their slots come from the memory.
+  std::array<new_entry, 16> waiting_;
+  std::size_t waiting_count_ = 0;
+  std::uint32_t now_seconds_ = 0; ///< of the last `add`
   std::size_t size_ = 0;
   std::uint8_t next_to_expire_ = 0;
   log_position end_; ///< no entry lies behind it

@@ -9,7 +9,7 @@
 namespace cafmq {
 
 /// Where the last sends with several records lie in the log. A slave gets each one whole: as a new
-/// master with only a part, it would store that part again when the producer repeats the send.
+/// master with only a part, it would deliver half of a batch, which not every client repeats.
 /// Any thread may use it.
 class recent_batches {
 public:

@@ -24,12 +24,13 @@ TEST_CASE("position_table: it has each entry until its time, and none that was t
     if (chance() % 10 == 0) {
       table.truncate({end -= 50});
       for (auto gone = model.lower_bound(end); gone != model.end(); gone = model.erase(gone))
-        REQUIRE_FALSE(table.contains(gone->second.hash));
+        REQUIRE_FALSE(table.contains_any({&gone->second.hash, 1}));
     }
     if (chance() % 3 == 0) table.expire_some(now);
     std::erase_if(model, [=](const auto& one) { return one.second.until < now; });
     REQUIRE(std::ranges::all_of(model, [&](const auto& one) {
-      return table.find(one.second.hash) == std::vector{log_position{one.first}};
+      return table.contains_any(std::array{std::uint64_t{1}, one.second.hash})
+             && table.find(one.second.hash) == std::vector{log_position{one.first}};
     }));
   }
   table.expire_some(2'000'000);
@@ -53,6 +54,7 @@ TEST_CASE("position_table: of many entries with one hash, the newest stay") {
   position_table table;
   for (std::int64_t i = 0; i < 1'000; ++i)
     table.add(7, {i}, 5'000, 1'000);
+  table.expire_some(1'000);
   const auto found = table.find(7);
   REQUIRE(found.size() == position_table::same_hash_max);
   CHECK(table.size() == found.size());
