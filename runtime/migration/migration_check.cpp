@@ -7,6 +7,7 @@
 #include "messages/compaction.hpp"
 #include "messages/deduplication.hpp"
 #include "messages/remoting/json_values.hpp"
+#include "messages/topic_size_limit.hpp"
 
 namespace cafmq::migration {
 
@@ -68,6 +69,10 @@ void check_topics(const live_cluster& cluster, const cluster_state& state,
                  && deduplication_window_of(one.topics.at(name)).count() > 0;
         }))
       to.push_back({false, subject, "deduplicates, but Apache's brokers store every repeat"});
+    if (state.is_reverse && std::ranges::any_of(state.sources, [&](const master& one) {
+          return one.topics.contains(name) && size_limit_of(one.topics.at(name)).bytes > 0;
+        }))
+      to.push_back({false, subject, "has a size limit, which Apache's brokers do not have"});
     if (!state.ordered.contains(name)) continue;
     if (consumers.broadcast.contains(name))
       to.push_back({true, subject,

@@ -6,6 +6,7 @@
 #include "messages/compaction.hpp"
 #include "messages/deduplication.hpp"
 #include "messages/names.hpp"
+#include "messages/topic_size_limit.hpp"
 #include "messages/transactions.hpp"
 
 namespace cafmq::migration {
@@ -204,7 +205,9 @@ topic_config final_config(const cluster_state& cluster, const topic_name& topic)
                                      }) > 1)
     result.read_queues = result.write_queues = 1;
   std::erase_if(result.attributes, [](const auto& one) { return one.first.starts_with("cafmq."); });
-  if (cluster.is_reverse) result.attributes.erase(deduplication_attribute); // Apache refuses it
+  if (cluster.is_reverse) // Apache refuses attributes that it does not know
+    for (const auto* own : {deduplication_attribute, size_limit_attribute, size_policy_attribute})
+      result.attributes.erase(own);
   result.perm = any_permission(cluster.sources, topic) | any_permission(cluster.targets, topic);
   return result;
 }

@@ -44,10 +44,11 @@ TEST_CASE("migration_plan: the permissions say what comes next, wherever it was 
   CHECK(final_config(cluster_with(read, write), orders).perm == both);
 }
 
-TEST_CASE("migration_plan: a topic goes back to Apache without its deduplication window") {
+TEST_CASE("migration_plan: a topic goes back to Apache without its window and size limit") {
   auto cluster = cluster_with(both, absent);
   cluster.sources[0].topics[orders].attributes["deduplication.window"] = "1h";
-  CHECK(final_config(cluster, orders).attributes.size() == 1);
+  cluster.sources[0].topics[orders].attributes["size.limit"] = "1G";
+  CHECK(final_config(cluster, orders).attributes.size() == 2);
   cluster.is_reverse = true;
   CHECK(final_config(cluster, orders).attributes.empty());
 }
