@@ -10,8 +10,10 @@
 #include "messages/admin/settings.hpp"
 #include "messages/broker_lookup.hpp"
 #include "messages/errors.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/name_server.hpp"
 #include "messages/name_server_start.hpp"
+#include "messages/send_receipt.hpp"
 
 namespace cafmq::gateway {
 
@@ -165,13 +167,26 @@ std::string_view broker_relay::address_for(const open_request& request) const {
   return broker == nullptr ? std::string_view{} : address_of(*broker, request.wanted.use);
 }
 
-bool broker_relay::is_silent(const broker_route& broker) {
-  constexpr std::chrono::seconds silence_max{10};
-  const auto link = links_.find(address_of(broker, replica_use::master));
-  if (link == links_.end() || !link->second || link->second->open_sends == 0) return false;
-  auto& since = link->second->silent_since;
-  if (!since) since = now();
-  return now() - *since >= silence_max;
+master_state broker_relay::state_of(const broker_route& broker) {
+  // An SDK repeats a send after 3 s, and twice.
+  constexpr std::chrono::milliseconds silence_max{2'500}, ping_interval{250}, retried_for{10'000};
+  const auto found = links_.find(address_of(broker, replica_use::master));
+  if (found == links_.end() || !found->second) return master_state::serving;
+  auto& link = *found->second;
+  const auto time = now();
+  if (link.has_open_ping && time - link.pinged_at >= silence_max) link.avoided_until = time;
+  if (!link.has_open_ping && time - link.pinged_at >= ping_interval) {
+    link.pinged_at = time;
+    link.has_open_ping = true;
+    auto ping = master_probe({});
+    ping.only_finds = true;
+    const auto take = [weak = std::weak_ptr{found->second}](const auto&) {
+      if (const auto pinged = weak.lock()) pinged->has_open_ping = false;
+    };
+    make_request(session_, link.broker, caf::infinite, std::move(ping)).then(take, take);
+  }
+  if (!link.avoided_until || time - *link.avoided_until > retried_for) return master_state::serving;
+  return time <= *link.avoided_until ? master_state::avoided : master_state::returned;
 }
 
 void broker_relay::find_link(const broker_route& broker, const std::string& address) {
@@ -337,6 +352,11 @@ void broker_relay::fail_try(std::uint64_t id, std::uint32_t number, const caf::e
   const auto code = code_of(why);
   const bool may_pass = code == errc::is_slave || code == errc::service_not_available
                         || (code == errc::system_busy && request->wanted.waits_if_busy);
+  // A full disk, a full topic or a lack of replicas must not fail the sends that others can take.
+  if (request->wanted.bytes > 0
+      && (reason_of(why) == error_reason::topic_full
+          || (code == errc::service_not_available && !is_layout_error(why))))
+    request->link->avoided_until = now() + std::chrono::seconds{1};
   if (!may_pass && !has_unknown_outcome(why)) return fail(id, why);
   request->last_error = why;
   repeat(id, may_pass ? attempt_end::not_served : attempt_end::unknown);

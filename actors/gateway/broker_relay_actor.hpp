@@ -74,8 +74,7 @@ private:
     message_queue queue;
     bool is_repeated = false;
     principal who{};
-    std::size_t bytes = 0;        ///< counted at the link until the last copy is gone
-    mutable bool is_send = false; ///< likewise
+    std::size_t bytes = 0; ///< counted at the link until the last copy is gone
 
     ~state();
   };
@@ -136,8 +135,9 @@ public:
   void find_route(const topic_name& topic, const on_reply<topic_route>& done,
                   const on_error& failed);
 
-  /// Whether its master has responded to no send for longer than an SDK repeats one.
-  bool is_silent(const broker_route& broker);
+  /// It pings the master, so call it for each send. One that only waits for its disk or its slaves
+  /// responds to that.
+  master_state state_of(const broker_route& broker);
 
   /// A topic for each registered broker, for a request that names none.
   void find_broker_topics(const on_reply<std::vector<topic_name>>& done, const on_error& failed);

@@ -67,7 +67,7 @@ caf::expected<message_queue> queue_in_turn(const topic_route& route, std::uint32
 
 caf::expected<queue_by_id>
 queue_for_retries(const topic_route& route, std::int32_t hash, std::uint32_t turn,
-                  const std::function<bool(const broker_route&)>& is_silent) {
+                  const std::function<master_state(const broker_route&)>& state_of) {
   const auto in_turn = [&]() -> caf::expected<queue_by_id> {
     auto queue = queue_in_turn(route, turn);
     if (!queue) return queue.error();
@@ -75,10 +75,14 @@ queue_for_retries(const topic_route& route, std::int32_t hash, std::uint32_t tur
   };
   if (route.brokers.size() < 2) return in_turn();
   auto serving = route.queues;
+  bool has_returned = false;
   std::erase_if(serving, [&](const queue_route& part) {
     const auto* broker = find_broker(route, part.broker);
-    return (part.perm & permission::write) == 0 || broker == nullptr
-           || !broker->addresses.contains(0) || is_silent(*broker);
+    if ((part.perm & permission::write) == 0 || broker == nullptr || !broker->addresses.contains(0))
+      return true;
+    const auto state = state_of(*broker);
+    has_returned |= state == master_state::returned;
+    return state == master_state::avoided;
   });
   const auto share_in = [&](const std::vector<queue_route>& parts) {
     const auto queue = queue_of_key(route.topic, parts, hash);
@@ -90,7 +94,9 @@ queue_for_retries(const topic_route& route, std::int32_t hash, std::uint32_t tur
   if (share == serving.end() || share->write_queues <= 0) return in_turn();
   const queue_id id{
     static_cast<std::int32_t>(turn % static_cast<std::uint32_t>(share->write_queues))};
-  return queue_by_id{{route.topic, share->broker, id}, fingerprint_of(serving)};
+  // The broker that was avoided has not seen the choice change.
+  return queue_by_id{{route.topic, share->broker, id},
+                     fingerprint_of(serving) ^ (has_returned ? 1 : 0)};
 }
 
 caf::expected<message_queue> queue_of_group(const topic_route& route, std::string_view group) {

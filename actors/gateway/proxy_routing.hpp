@@ -30,15 +30,22 @@ std::string_view address_of(const broker_route& broker, replica_use use);
 /// Error: no_permission, when the topic has none.
 caf::expected<message_queue> queue_in_turn(const topic_route& route, std::uint32_t turn);
 
+/// What a proxy has seen of a master.
+enum class master_state : std::uint8_t {
+  serving,
+  avoided,  ///< it seems frozen, or refuses sends: it counts as no master
+  returned, ///< it was avoided so recently that a retry can have its first attempt elsewhere
+};
+
 struct queue_by_id {
   message_queue queue;
   std::int64_t brokers = 0; ///< as `send_batch::id_brokers`
 };
 /// Likewise, but the hash chooses the broker, so that each attempt of a send comes to the same one
-/// through any proxy. A broker that `is_silent` counts as one without a master.
+/// through any proxy.
 caf::expected<queue_by_id>
 queue_for_retries(const topic_route& route, std::int32_t hash, std::uint32_t turn,
-                  const std::function<bool(const broker_route&)>& is_silent);
+                  const std::function<master_state(const broker_route&)>& state_of);
 
 /// The queue of this message group. It stays the same while a broker has no master, so a failover
 /// keeps the order. Error: as above.

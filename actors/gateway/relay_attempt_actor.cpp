@@ -37,12 +37,7 @@ key_uses uses_of(const found_messages& found, const std::string& unique_key,
 
 } // namespace
 
-relay_attempt::state::~state() {
-  link->unanswered_bytes -= bytes;
-  if (!is_send) return;
-  --link->open_sends;
-  link->silent_since.reset();
-}
+relay_attempt::state::~state() { link->unanswered_bytes -= bytes; }
 
 const broker_port& relay_attempt::port() const { return state_->link->port; }
 const session_facts& relay_attempt::facts() const { return state_->link->facts; }
@@ -57,7 +52,6 @@ void relay_attempt::send(
   translated_send prepared,
   std::function<void(const send_receipt&, const sent_messages&)> done) const {
   if (is_repeated()) mark_repeated(prepared);
-  if (!std::exchange(state_->is_send, true)) ++state_->link->open_sends;
   state_->link->sends.submit(who(), std::move(prepared), {*this, std::move(done)});
 }
 

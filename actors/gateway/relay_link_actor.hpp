@@ -45,9 +45,9 @@ struct relay_link {
   /// Set while the requests that waited for the users run.
   std::optional<gathered_acks<ack_ticket>> acks;
   std::size_t unanswered_bytes = 0;
-  std::size_t open_sends = 0;
-  /// Since when no send has got a response, as far as the relay has looked.
-  std::optional<std::chrono::steady_clock::time_point> silent_since;
+  std::chrono::steady_clock::time_point pinged_at{};
+  bool has_open_ping = false;
+  std::optional<std::chrono::steady_clock::time_point> avoided_until; ///< by sends
   std::optional<broker_terms> terms; ///< nothing: requests wait until they are read
 
   bool may_have_users = true;

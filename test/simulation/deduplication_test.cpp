@@ -1,6 +1,8 @@
+#include "messages/admin/group_changes.hpp"
 #include "messages/admin/recall.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/deduplication.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/transactions.hpp"
 #include "simulation/live_stage.hpp"
 #include "support/keyed_sends.hpp"
@@ -80,6 +82,15 @@ TEST_CASE_FIXTURE(keyed_stage,
   CHECK(repeats({"key"}) == 0);
 }
 
+TEST_CASE_FIXTURE(keyed_stage, "deduplication: a resent message is no repeat, and takes its key") {
+  CHECK(repeats({"held"}) == 0);
+  auto resent = keyed({"held", "free"}, {}, "!");
+  resent.producer_group.value = tools_group;
+  must<send_receipt>(resent);
+  CHECK(must<send_receipt>(keyed({"free"}, {}, "!")).messages.size() == 1);
+  CHECK(bodies("a") == texts{"free!", "held", "held!"});
+}
+
 TEST_CASE_FIXTURE(keyed_stage, "deduplication: only the first commit of a key is delivered") {
   const auto first = begin();
   CHECK(reason_of(attempt(keyed({"key"}, {}, "!")).error()) == error_reason::key_conflict);
@@ -154,6 +165,7 @@ TEST_CASE_FIXTURE(keyed_stage, "deduplication: keys survive an added broker, and
   deduplicate("b");
   CHECK(repeats(digits, "b") == 8);
   CHECK(bodies("b").empty());
+  must<group_updated>(update_group{{"billing"}});
   commit(8);
   change({"drainTo=b"});
   CHECK(await_settled().unread.empty());
@@ -178,6 +190,14 @@ TEST_CASE_FIXTURE(live_stage,
   CHECK(code_of(system.await<send_receipt>(broker("a"), other, 10s).error())
         == errc::no_permission);
   CHECK(bodies("a") == texts{"first"});
+}
+
+TEST_CASE_FIXTURE(live_stage, "D13: a broker says which other masters respond to it") {
+  must<topic_changed>(update_topic{topic_on("a")}, "b");
+  system.advance(1s);
+  CHECK(must<send_receipt>(master_probe({"orders"}), "b").messages.at(0).broker.value == "a");
+  freeze("a", true);
+  CHECK(must<send_receipt>(master_probe({"orders"}), "b").messages.empty());
 }
 
 TEST_CASE_FIXTURE(live_stage,

@@ -24,6 +24,7 @@
 #include "messages/codec/key_copies.hpp"
 #include "messages/compaction.hpp"
 #include "messages/deduplication.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "messages/storing.hpp"
@@ -110,8 +111,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
                                           local_send& batch) {
   auto& broker = self->state;
   batch.is_key_copy = batch.producer_group.value == key_copy_group && is_compacted(topic);
-  const bool is_resent = batch.is_key_copy || batch.producer_group.value == tools_group;
-  batch.key_window = is_resent ? std::chrono::seconds{} : deduplication_window_of(topic);
+  batch.key_window = batch.is_key_copy ? std::chrono::seconds{} : deduplication_window_of(topic);
   batch.lists_messages |= batch.key_layout != 0;
   const bool stores_nothing = batch.only_finds || batch.refusal;
   if (stores_nothing) {
@@ -298,6 +298,15 @@ caf::result<send_receipt> take_send(pointer self, local_send& batch) {
   auto& broker = self->state;
   batch.charge.reset();
   batch.taken = self->clock().now();
+  if (is_master_probe(batch)) {
+    if (batch.only_finds && !broker.context->is_master())
+      return check_duty(broker, service::storing);
+    if (batch.only_finds) return send_receipt{};
+    auto probed = self->make_response_promise<send_receipt>();
+    batch.peers = local_send::peer_check::needed;
+    broker.layouts->defer(std::move(batch), probed, {});
+    return probed;
+  }
   if (must_hold(broker, batch)) {
     auto waiting = self->make_response_promise<send_receipt>();
     if (auto refused = hold(self, batch, waiting)) waiting.deliver(refused);

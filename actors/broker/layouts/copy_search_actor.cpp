@@ -5,6 +5,7 @@
 
 #include "config/planted_bug.hpp"
 #include "messages/errors.hpp"
+#include "messages/master_probe.hpp"
 
 namespace cafmq {
 
@@ -13,6 +14,7 @@ namespace {
 /// An SDK makes three attempts of 3 s each.
 constexpr std::chrono::seconds retries_searched_for{15};
 constexpr std::chrono::milliseconds retry_search_max{500}, key_search_interval{50};
+constexpr std::chrono::milliseconds master_response_max{400};
 
 } // namespace
 
@@ -60,6 +62,40 @@ void copy_search::find_retries(const local_send& batch, on_result then) {
     if (const auto route = routes_.find(one->request.topic); route != routes_.end())
       route->second.others = brokers;
     ask_all(one, std::move(brokers));
+  });
+}
+
+void copy_search::list_masters(const topic_name& topic,
+                               caf::typed_response_promise<send_receipt> to) {
+  struct round {
+    std::optional<caf::typed_response_promise<send_receipt>> to;
+    std::optional<std::size_t> open{}; ///< nullopt: the brokers are not known yet
+    send_receipt result{};
+  };
+  const auto one = std::make_shared<round>(round{std::move(to)});
+  const auto respond = [=, this] {
+    if (!one->to) return;
+    if (one->open) {
+      one->to->deliver(one->result);
+    } else {
+      peers_.use_next_name_server();
+      one->to->deliver(
+        make_error(errc::service_not_available, "no name server has listed the brokers"));
+    }
+    one->to.reset();
+  };
+  call_later_(master_response_max, respond);
+  peers_.look_up(topic, [=, this](caf::expected<std::set<broker_name>> brokers) {
+    if (brokers) brokers->erase({broker_.config().broker_name});
+    if (brokers) one->open = brokers->size();
+    if (!brokers || brokers->empty()) return respond();
+    auto ping = master_probe(topic);
+    ping.only_finds = true;
+    for (const auto& broker : *brokers)
+      peers_.forward(broker, ping, [=](const caf::expected<send_receipt>& response) {
+        if (response) one->result.messages.emplace_back().broker = broker;
+        if (--*one->open == 0) respond();
+      });
   });
 }
 

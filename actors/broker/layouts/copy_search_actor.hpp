@@ -36,6 +36,8 @@ public:
   bool may_be_retry_from_elsewhere(const local_send& batch);
   /// For such a send. A broker that does not respond soon is left out, and holds up no other send.
   void find_retries(const local_send& batch, on_result then);
+  /// Responds to a `master_probe`.
+  void list_masters(const topic_name& topic, caf::typed_response_promise<send_receipt> to);
   /// Sends go to other brokers now, without this one seeing that.
   void forget_routes() { routes_.clear(); }
   void forget(const topic_name& topic) { routes_.erase(topic); }

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "actors/rules/key_placement.hpp"
+#include "actors/rules/name_rules.hpp"
 #include "actors/rules/queue_layout.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/errors.hpp"
+#include "messages/master_probe.hpp"
 
 namespace cafmq {
 
@@ -54,6 +56,7 @@ bool key_router::has_former_homes(const layout_record& record) const {
 }
 
 bool key_router::is_needed(const local_send& batch) {
+  if (batch.producer_group.value == tools_group) return false; // it is resent where it was
   if (batch.key_window.count() == 0)
     return batch.sender_code != 0
            && (search_.may_be_retry_from_elsewhere(batch) || search_.is_busy(batch.topic));
@@ -73,6 +76,7 @@ bool key_router::is_needed(const local_send& batch) {
 }
 
 void key_router::add(local_send batch, promise to) {
+  if (is_master_probe(batch)) return search_.list_masters(batch.topic, std::move(to));
   const auto send = std::make_shared<open_send>(
     open_send{std::move(batch), std::move(to), broker_.now() + key_wait_max});
   auto& drafts = send->drafts;

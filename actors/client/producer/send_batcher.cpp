@@ -257,7 +257,7 @@ bool send_batcher::is_worth_a_request(const lane& of) const {
 std::vector<send_batcher::batch> send_batcher::take_batches() {
   for (auto* one : std::exchange(outdated_, {}))
     has_unknown_sends(*one) ? outdated_.push_back(one) : place_groups_again(*one);
-  std::vector<batch> batches;
+  auto batches = std::exchange(probes_, {});
   for (auto& [name, window] : windows_) {
     std::vector<lane*> too_few; // to be looked at again in the next round
     while (window.in_flight < requests_in_flight_max * window.depth && !window.ready.empty()) {

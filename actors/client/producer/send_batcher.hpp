@@ -13,6 +13,7 @@
 #include "actors/client/producer/parcel.hpp"
 #include "actors/client/producer/send_lane.hpp"
 #include "actors/client/producer/send_retry.hpp"
+#include "actors/client/producer/silent_masters.hpp"
 #include "config/client_config.hpp"
 #include "messages/client.hpp"
 #include "messages/producing.hpp"
@@ -73,7 +74,8 @@ inline constexpr std::chrono::milliseconds new_master_wait{500};
 ///
 /// A request that gets no answer is in doubt: its sends may be stored. They are repeated to the
 /// same queue, before all others, until their deadline; the broker stores them once. Only when its
-/// name has no master do they go to another broker, unless their caller chose the queue.
+/// name has no master, or one that is silent to another broker too, do they go to another broker,
+/// unless their caller chose the queue.
 ///
 /// While the master of a broker name changes, whoever is asked there says `is_slave`. Then nothing
 /// is stored, and no attempt is used up: the sends go to another broker, or wait for the new master
@@ -261,6 +263,8 @@ private:
   std::map<topic_name, topic_state> topics_;
   std::map<broker_name, broker_window> windows_;
   std::map<std::uint64_t, flight> flights_;
+  silent_masters silent_;
+  std::vector<batch> probes_;  // for the next `take_batches`
   std::vector<lane*> watched_; // all that are not empty, and some that have become so
   std::vector<lane*> outdated_;
   time_point last_look_{}; // of `expire`

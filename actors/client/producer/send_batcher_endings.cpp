@@ -2,6 +2,7 @@
 
 #include "actors/client/producer/send_batcher.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/master_probe.hpp"
 
 namespace cafmq {
 
@@ -19,7 +20,7 @@ void note_possible_copy(outgoing& send, const message_queue& queue) {
 
 void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) {
   auto landed = land(number);
-  if (!landed) return;
+  if (!landed) return silent_.take(number, receipt, last_look_);
   heard_from(*landed->to->broker);
   found_master(*landed->to->broker);
   landed->to->broker->depth =
@@ -65,7 +66,7 @@ void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) 
 
 void send_batcher::failed(std::uint64_t number, const caf::error& why, time_point now) {
   auto landed = land(number);
-  if (!landed) return;
+  if (!landed) return silent_.take(number, why, now);
   if (leaves_doubt(why)) {
     landed->to->rests = true; // the link is about to be lost
     return keep_in_doubt(std::move(*landed), now);
@@ -118,12 +119,10 @@ void send_batcher::repeat_first(lane& to, parcel content) {
   list(to);
 }
 
-/// Sends to a broker that stays away go to one that answers. Those whose queue was chosen stay. So
-/// do those that it may have stored, while the route shows its master: only that finds their
-/// copies.
+/// Sends to a broker that stays away, or silent, go to one that answers. Those whose queue was
+/// chosen stay. D13: so do those that it may have stored, while it has a master.
 void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored) {
-  if (what.is_pinned || (may_be_stored && from.topic->view->addresses.contains(from.queue.broker)))
-    return;
+  if (what.is_pinned) return;
   auto is_free = [=](const outgoing& send) {
     return send.choice == nullptr && !(may_be_stored && send.mode == send_mode::oneway);
   };
@@ -131,6 +130,13 @@ void send_batcher::leave_for_others(lane& from, parcel& what, bool may_be_stored
   if (std::none_of(what.sends.begin(), what.sends.end(), waits)) return;
   auto* next = next_lane(*from.topic, from.queue.broker, reach::others_that_answer);
   if (next == nullptr) return;
+  if (const auto& broker = from.queue.broker; may_be_stored
+                                              && from.topic->view->addresses.contains(broker)
+                                              && !silent_.is_gone(broker, last_look_)) {
+    if (silent_.begin_probe(broker, last_number_ + 1, last_look_))
+      probes_.push_back({++last_number_, next->link, master_probe(from.queue.topic)});
+    return;
+  }
   gathering leaving;
   what.take_if(is_free, [&](outgoing send, std::span<const std::uint8_t> records) {
     if (may_be_stored) note_possible_copy(send, from.queue);
@@ -348,7 +354,7 @@ void send_batcher::expire_flights(time_point now) {
     land(number);
 }
 
-/// New sends avoid a broker that has stopped answering.
+/// What is under way to a broker that has stopped answering goes to others where it may.
 void send_batcher::find_silent_brokers(time_point now) {
   const auto silence_max = config_.send_msg_timeout / silent_part_of_timeout;
   // After a halt of this process the answers may be here, but not read yet.
@@ -358,6 +364,8 @@ void send_batcher::find_silent_brokers(time_point now) {
     if (!broker.unanswered_since || was_halted) broker.unanswered_since = now;
     if (now - *broker.unanswered_since >= silence_max) broker.silent = true;
   }
+  for (auto& [number, request] : flights_)
+    if (request.to->broker->silent) leave_for_others(*request.to, request.content, true);
 }
 
 // -- ends ---------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@
 #include "messages/codec/record.hpp"
 #include "messages/codec/retry_origin.hpp"
 #include "messages/delayed_batches.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/message.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/client_bodies.hpp"
@@ -82,6 +83,9 @@ caf::error error_in(const command& answer) {
 }
 
 call call_of(const send_batch& batch, bool takes_records) {
+  if (is_master_probe(batch))
+    return {request_code::send_message_v2,
+            {{"b", batch.topic.value}, {remoting::repeated_field, "true"}, {probe_field, "true"}}};
   const auto first = check_record(batch.drafts.span()).record;
   const bool is_batch = batch.count > 1;
   const bool is_mixed = has_mixed_flags(batch, first.sys_flag);

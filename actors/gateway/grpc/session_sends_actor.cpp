@@ -68,7 +68,7 @@ caf::expected<message_queue> choose_queue(broker_relay& relay, const topic_route
   }
   const auto hash = route.brokers.size() > 1 ? home_hash_of(send.messages.front().properties) : 0;
   auto chosen = queue_for_retries(route, hash, turn++,
-                                  [&](const broker_route& one) { return relay.is_silent(one); });
+                                  [&](const broker_route& one) { return relay.state_of(one); });
   if (!chosen) return chosen.error();
   send.id_brokers = chosen->brokers;
   return std::move(chosen->queue);

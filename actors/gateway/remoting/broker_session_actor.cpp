@@ -20,6 +20,7 @@
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/remoting/bodies.hpp"
 #include "messages/remoting/native_request.hpp"
 #include "messages/remoting/refusal.hpp"
@@ -115,6 +116,14 @@ caf::error check_batch(session_pointer self, const command& request, const princ
 }
 
 void take_send(session_pointer self, const command& request, const request_context& to) {
+  if (request.is_from_cafmq && request.find(probe_field) != nullptr)
+    return self->state.broker.request(
+      to.who, local_send{master_probe({std::string{request_fields{request}.text("b")}})},
+      [=](const send_receipt& receipt) {
+        answer(self, to, {{}, {}, {{remoting::receipt_field, "true"}}},
+               remoting::encode_native(receipt));
+      },
+      refusal{self, to});
   if (const auto why = check_batch(self, request, to.who)) return refuse(self, to, why);
   auto& parts = self->state.parts;
   auto read = read_send(request, parts->facts, parts->keys, parts->clock());

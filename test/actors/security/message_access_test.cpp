@@ -120,8 +120,8 @@ TEST_CASE("message_access: a query finds the notes of repeats of the topics that
   byte_block::bytes notes;
   for (const auto* topic : {"wages", "orders"}) {
     byte_block::bytes sent;
-    encode_draft(sent, {.topic = topic, .body = "a"});
-    append_repeat_note(notes, check_record(sent).record, {.repeat = repeat_kind::same_key});
+    encode_draft(sent, {.topic = topic, .body = "a", .properties = {}});
+    append_repeat_note(notes, check_record(sent).record, {{}, {}, {}, 0, 0, repeat_kind::same_key});
   }
   access_list rules;
   rules.users["u"] = {.secret = "s", .entries = {{"Topic:orders", may_subscribe}}};

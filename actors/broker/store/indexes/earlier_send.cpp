@@ -1,6 +1,7 @@
 #include "actors/broker/store/indexes/earlier_send.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <set>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include "actors/broker/store/indexes/dispatch.hpp"
 #include "actors/broker/store/indexes/key_holders.hpp"
+#include "actors/rules/name_rules.hpp"
 #include "actors/rules/same_write.hpp"
 #include "config/planted_bug.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -37,6 +39,11 @@ bool may_be_in_repeat_index(const store_contents& contents, const local_send& ba
                             wall_time_ms now) {
   return !batch.was_accepted
          && (batch.sender_code != 0 || contents.repeats.expects_late_attempt(now));
+}
+
+/// What an operator resends takes its key, but is stored whoever has that.
+bool checks_keys(const local_send& batch) {
+  return batch.key_window.count() > 0 && batch.producer_group.value != tools_group;
 }
 
 /// Whether `repeat_index` may lack another attempt of the send.
@@ -166,6 +173,17 @@ private:
   std::set<log_position> taken_;
 };
 
+bool has_equal_hashes(const std::vector<std::uint64_t>& hashes) {
+  if (hashes.size() < 2) return false;
+  std::vector<std::uint64_t> slots(std::bit_ceil(4 * hashes.size())); // sorting takes much longer
+  return std::ranges::any_of(hashes, [&](std::uint64_t hash) {
+    auto at = hash;
+    while (slots[at &= slots.size() - 1] != 0 && slots[at] != hash)
+      ++at;
+    return std::exchange(slots[at], hash) == hash;
+  });
+}
+
 caf::error other_body(const record_view& sent, std::string_view first_id) {
   constexpr std::size_t shown_bytes_max = 200;
   return make_error(
@@ -187,7 +205,7 @@ public:
       auto& one = result_.messages.emplace_back();
       if (const auto attempt = attempts_.find_next(sent))
         note(one, attempt->record, repeat_kind::retry);
-      else if (batch_.key_window.count() > 0 && !deduplication_key_in(sent.properties).empty())
+      else if (checks_keys(batch_) && !deduplication_key_in(sent.properties).empty())
         find_key(one, sent);
       if (one.first.repeat == repeat_kind::none && !batch_.only_finds) find_twin(one, drafts);
       if (result_.conflict) break;
@@ -244,7 +262,7 @@ private:
     const auto* first = batch_.sender_code != 0 ? earlier(ids_, unique_key_of(sent)) : nullptr;
     auto kind = repeat_kind::retry;
     if (first == nullptr || !is_same_sdk_send(*first, sent)) {
-      if (batch_.key_window.count() == 0) return;
+      if (!checks_keys(batch_)) return;
       first = earlier(keys_, deduplication_key_in(sent.properties));
       if (first == nullptr) return;
       if (!has_same_body(*first, sent)) return refuse_other_body(sent, *first);
@@ -274,7 +292,8 @@ std::optional<std::int32_t> repeat_mark_for(const local_send& batch) {
   if (!may_come_again && batch.key_window.count() == 0) return 0;
   if (topic == timer_topic && recall_by(check_record(batch.drafts.span()).record)) return 0;
   // While its key is held, that finds the retries of all but a half message.
-  const bool is_found_by_key = batch.key_window >= retry_window && topic != half_topic;
+  const bool is_found_by_key =
+    checks_keys(batch) && batch.key_window >= retry_window && topic != half_topic;
   return flag_bits_of({may_come_again && !is_found_by_key, batch.key_window, batch.sender_code});
 }
 
@@ -282,28 +301,25 @@ bool may_have_earlier_send(const store_contents& contents, const local_send& bat
                            wall_time_ms now) {
   if (batch.repeated) return true;
   const bool checks_ids = may_be_in_repeat_index(contents, batch, now);
-  const bool checks_keys = batch.key_window.count() > 0;
-  if (!checks_ids && !checks_keys) return false;
+  const bool has_keys = checks_keys(batch);
+  if (!checks_ids && !has_keys) return false;
   const auto& index = contents.repeats;
-  std::vector<std::uint64_t> hashes;
-  if (batch.count > 1) hashes.reserve(static_cast<std::size_t>(batch.count));
-  bool is_known = false;
-  const auto look_up = [&](const position_table& table, std::uint64_t hash) {
-    is_known = is_known || table.contains(hash);
-    if (batch.count > 1) hashes.push_back(hash);
-  };
+  const auto count = batch.drafts.size() / record_fixed_bytes_v1; // at most
+  std::vector<std::uint64_t> ids, keys;
+  if (checks_ids) ids.reserve(count);
+  if (has_keys) keys.reserve(count);
+  bool is_old = false;
   for_each_record(batch.drafts.span(), [&](const record_view& sent) {
     const auto topic = sent_topic_of(sent);
-    is_known |= needs_key_index(contents, batch, sent, now);
-    if (checks_ids) look_up(index.ids(), repeat_hash(repeat_name::id, topic, unique_key_of(sent)));
-    if (!checks_keys) return;
+    is_old |= needs_key_index(contents, batch, sent, now);
+    if (checks_ids) ids.push_back(repeat_hash(repeat_name::id, topic, unique_key_of(sent)));
+    if (!has_keys) return;
     const auto key = deduplication_key_in(sent.properties);
-    look_up(index.keys(), repeat_hash(repeat_name::key, topic, key));
-    if (index.may_have_halves(now))
-      look_up(index.keys(), repeat_hash(repeat_name::half_key, topic, key));
+    keys.push_back(repeat_hash(repeat_name::key, topic, key));
+    if (index.may_have_halves(now)) keys.push_back(repeat_hash(repeat_name::half_key, topic, key));
   });
-  std::ranges::sort(hashes);
-  return is_known || std::ranges::adjacent_find(hashes) != hashes.end();
+  return is_old || index.ids().contains_any(ids) || index.keys().contains_any(keys)
+         || (batch.sender_code != 0 && has_equal_hashes(ids)) || has_equal_hashes(keys);
 }
 
 earlier_send find_earlier_send(const store_contents& contents, const local_send& batch,

@@ -1,4 +1,5 @@
 #include "batching_fixture.hpp"
+#include "messages/master_probe.hpp"
 
 namespace send_batcher_doubts_test {
 
@@ -114,19 +115,62 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: only neighbours are repeated together,
   CHECK(sends.idle());
 }
 
-TEST_CASE_FIXTURE(fixture, "D13: a send without a response stays at a broker that has a master") {
+TEST_CASE_FIXTURE(fixture, "D13: a send without a response stays at a master that others reach") {
   sends.show(view_of({"a", "b"}, {"a", "b"}, 2), now);
   send(1);
   CHECK(next_batch().broker == link("a"));
   SUBCASE("it is silent") {}
   SUBCASE("its link is lost") { sends.show(view_of({"a", "b"}, {"b"}, 2), now); }
+  send_receipt reached;
+  reached.messages.emplace_back().broker = {"a"};
+  int probes = 0;
   for (const auto start = now; now < start + config.send_msg_timeout;) {
     CHECK(ends.empty());
     sends.expire(now += 50ms);
-    CHECK(sends.take_batches().empty());
+    for (const auto& one : sends.take_batches()) {
+      REQUIRE(is_master_probe(one.request));
+      CHECK(one.broker == link("b"));
+      if (++probes % 2 == 0)
+        sends.succeeded(one.number, reached);
+      else
+        sends.failed(one.number, make_error(errc::service_not_available), now);
+    }
   }
+  CHECK(probes > 1);
   REQUIRE(ends.size() == 1);
   CHECK(ends[0].code == errc::outcome_unknown);
+}
+
+TEST_CASE_FIXTURE(fixture, "send_batcher: what is under way to a frozen broker goes to another "
+                           "within the timeout, but stays in a chosen queue") {
+  sends.show(view_of({"a", "b"}, {"a", "b"}, 2), now);
+  const auto silence_max = config.send_msg_timeout / silent_part_of_timeout;
+  send(1);
+  auto silent = next_batch();
+  send_chosen({.queue = {{"orders"}, {"a"}, {1}}});
+  CHECK(next_batch().broker == silent.broker);
+  sends.expire(now);
+  for (const auto start = now; now + 50ms < start + silence_max;) {
+    sends.expire(now += 50ms);
+    CHECK(sends.take_batches().empty());
+  }
+  sends.expire(now += 50ms);
+  const auto probe = next_batch();
+  REQUIRE(is_master_probe(probe.request));
+  SUBCASE("the other broker does not reach it") { sends.succeeded(probe.number, {}); }
+  SUBCASE("the other broker is Apache's") {
+    sends.failed(probe.number, make_error(errc::system_error), now);
+  }
+  sends.expire(now += 50ms);
+  auto moved = next_batch();
+  CHECK(moved.broker == link("b"));
+  CHECK(unique_key_in(moved) == unique_key_in(silent));
+  sends.succeeded(moved.number, {});
+  sends.succeeded(silent.number, {}); // too late: the send has ended
+  CHECK(ends.size() == 1);
+  sends.expire(now += config.send_msg_timeout);
+  REQUIRE(ends.size() == 2);
+  CHECK(ends[1].code == errc::outcome_unknown);
 }
 
 TEST_CASE_FIXTURE(fixture, "D13: a send without a response leaves a broker that has no master") {

@@ -244,4 +244,31 @@ TEST_CASE("proxy_routing: only a message group waits for a broker without a mast
   CHECK_FALSE(queue_in_turn(route, 0));
 }
 
+TEST_CASE("D13: an id keeps its broker in any turn, and moves only while that one is avoided") {
+  const topic_route route{
+    {"orders"},
+    {{{"a"}, 4, 4, 6}, {{"b"}, 4, 4, 6}, {{"c"}, 4, 4, 6}},
+    {{{}, {"a"}, {{0, "a0"}}}, {{}, {"b"}, {{0, "b0"}}}, {{}, {"c"}, {{0, "c0"}}}}};
+  const auto choice = [&](std::int32_t hash, std::uint32_t turn, master_state of_b) {
+    return *queue_for_retries(route, hash, turn, [=](const broker_route& one) {
+      return one.broker.value == "b" ? of_b : master_state::serving;
+    });
+  };
+  std::set<message_queue> used;
+  for (std::int32_t hash = 0; hash < 12; ++hash) {
+    const auto first = choice(hash, 0, master_state::serving);
+    for (std::uint32_t turn = 0; turn < 4; ++turn) {
+      const auto again = choice(hash, turn, master_state::serving);
+      CHECK(again.queue.broker == first.queue.broker);
+      used.insert(again.queue);
+    }
+    const auto without_b = choice(hash, 0, master_state::avoided);
+    const auto with_b_again = choice(hash, 0, master_state::returned);
+    CHECK((without_b.queue == first.queue) == (first.queue.broker.value != "b"));
+    CHECK(with_b_again.queue == first.queue);
+    CHECK(std::set{first.brokers, without_b.brokers, with_b_again.brokers}.size() == 3);
+  }
+  CHECK(used.size() == 12);
+}
+
 } // namespace translation_test
