@@ -5,7 +5,9 @@
 #include <set>
 #include <vector>
 
+#include "messages/codec/repeat_records.hpp"
 #include "messages/compaction.hpp"
+#include "runtime/testing/scenario/judge/calendar.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/disturbances.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
@@ -59,6 +61,7 @@ public:
       else
         add(allowance::resend_elsewhere, resends_elsewhere(message));
     }
+    add(allowance::deduplication_window, outlasts_window(message) ? 1 : 0);
     add(allowance::repeated_release, repeated_releases(message));
     const auto extra = message.stored_on.size() - 1;
     reasons.resize(reasons.size() < extra ? 0 : extra);
@@ -109,6 +112,23 @@ private:
     const auto left = std::ranges::count_if(
       brokers, [&](std::string_view one) { return lacked_master(one, message); });
     return std::min(left, std::ssize(brokers) - 1);
+  }
+
+  /// A key or an SDK's id counts only for a time. Beyond a short window, only the broker name that
+  /// has an attempt still finds it, and only if the client is not Apache's remoting client.
+  bool outlasts_window(const message_fate& message) const {
+    const auto end = seen_.send_ended(message);
+    // Time can be skipped at the moment at which a send ends.
+    const auto flight =
+      calendar{seen_.run}.between(message.sent_at, end + 1us) + clock_skew(seen_.of, end);
+    const auto window = window_of(seen_.of, seen_.role_of(message).topic);
+    if (flight < window) return false;
+    if (uses_grpc(client_of(message)) && flight >= retry_window) return true;
+    const auto was_left = [&](std::string_view one) { return lacked_master(one, message); };
+    return window > 0s
+           && (client_of(message).sdk == "remoting"
+               || (broker_names(seen_.of).size() > 1
+                   && std::ranges::any_of(receivers_of(message), was_left)));
   }
 
   /// While the send was in flight, its master was down, frozen, replaced, or cut off from a name

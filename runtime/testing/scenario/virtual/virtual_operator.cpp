@@ -6,8 +6,10 @@
 #include "config/name_server_config.hpp"
 #include "messages/admin/group_description.hpp"
 #include "messages/admin/recall.hpp"
+#include "messages/codec/reserved_address.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
+#include "runtime/testing/scenario/outbox.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
 #include "runtime/testing/scenario/story_file.hpp"
 #include "runtime/testing/scenario/virtual/cluster_look.hpp"
@@ -78,6 +80,14 @@ caf::expected<broker_config> virtual_performance::config_of(const broker_role& b
   if (!values) return values.error();
   if (broker_names(story_).size() == 1)
     values->broker.cluster_sync_interval = {}; // it can miss nothing
+  // A repeat of a key that a drain has moved gets the store host of its first copy.
+  if (std::ranges::any_of(story_.clients,
+                          [&](const auto& one) { return repeats_keys(story_, one); })) {
+    const auto address = reserved_address_of(broker.name);
+    auto& text = values->broker.broker_ip1 = std::to_string(address >> 24U);
+    for (const auto shift : {16U, 8U, 0U})
+      text += "." + std::to_string(address >> shift & 0xFFU);
+  }
   return std::move(values->broker);
 }
 

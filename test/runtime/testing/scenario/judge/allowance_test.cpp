@@ -137,6 +137,25 @@ TEST_CASE("allowances: a link fault excuses a copy only of a send of Java's remo
   CHECK(with_cut(1'200, 2'000, "remoting") == "violated");
 }
 
+TEST_CASE("allowances: a send is stored again only after the time for which its id counts") {
+  const auto with_flight = [](const char* sdk, std::chrono::milliseconds window, int flight) {
+    told_run told;
+    told.of.clients[0].sdk = sdk;
+    told.of.topics[0].deduplicates = window;
+    told.add(0, happening::sent, "shop", told_run::shop(0));
+    told.add(flight, happening::acknowledged, "shop", told_run::shop(0), told_run::place(1));
+    told.stored(0, 0);
+    told.stored(0, 1);
+    return outcome(told, each_message_is_stored_once);
+  };
+  CHECK(with_flight("grpc", 0s, 119'000) == "violated");
+  CHECK(with_flight("grpc", 0s, 120'000) == "deduplication-window=1");
+  CHECK(with_flight("grpc", 1h, 120'000) == "violated");
+  CHECK(with_flight("remoting", 2s, 1'900) == "violated");
+  CHECK(with_flight("remoting", 2s, 2'000) == "deduplication-window=1");
+  CHECK(with_flight("", 2s, 7'200'000) == "violated");
+}
+
 TEST_CASE("allowances: a fault excuses no redelivery that came before it") {
   told_run told;
   told.goes_well(100, 0);
