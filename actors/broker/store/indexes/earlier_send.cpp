@@ -50,9 +50,12 @@ bool checks_keys(const local_send& batch) {
 bool needs_key_index(const store_contents& contents, const local_send& batch,
                      const record_view& sent, wall_time_ms now) {
   constexpr wall_time_ms young_max = std::chrono::milliseconds{retry_window}.count() / 2;
-  return batch.repeated
-         || (batch.sender_code != 0 && sent.born_timestamp < now - young_max
-             && contents.config.message_index_enable);
+  if (batch.repeated) return true;
+  if (!contents.config.message_index_enable) return false;
+  if (batch.sender_code != 0) return sent.born_timestamp < now - young_max;
+  // An attempt through another broker is not marked, and can arrive after the key has expired.
+  return checks_keys(batch) && !batch.was_accepted
+         && sent.born_timestamp < now - std::chrono::milliseconds{batch.key_window}.count() / 2;
 }
 
 /// Finds the records that other attempts of the sends in a batch have stored.
@@ -150,8 +153,10 @@ private:
     if (stored.topic != sent.topic)
       return stored.topic == timer_topic && has_become_due(sent)
              && sent_topic_of(stored) == sent.topic && is_same_write(stored, sent);
-    // What has waited here goes to another queue if the topic's queues have changed meanwhile.
-    return (stored.queue == batch_.queue || batch_.was_accepted) && is_same_write(stored, sent);
+    // What has waited here goes to another queue if the topic's queues have changed meanwhile, and
+    // so does an attempt that another broker has forwarded to the home of its key.
+    return (stored.queue == batch_.queue || batch_.was_accepted || checks_keys(batch_))
+           && is_same_write(stored, sent);
   }
 
   std::optional<stored_record> first_match(const std::vector<log_position>& positions,
@@ -294,7 +299,12 @@ std::optional<std::int32_t> repeat_mark_for(const local_send& batch) {
   // While its key is held, that finds the retries of all but a half message.
   const bool is_found_by_key =
     checks_keys(batch) && batch.key_window >= retry_window && topic != half_topic;
-  return flag_bits_of({may_come_again && !is_found_by_key, batch.key_window, batch.sender_code});
+  // The key's next home must find an open transaction. Each check renews the mark, but a short
+  // window would end between two checks.
+  const auto window = topic == half_topic && batch.key_window.count() > 0
+                        ? std::max<std::chrono::seconds>(batch.key_window, retry_window)
+                        : batch.key_window;
+  return flag_bits_of({may_come_again && !is_found_by_key, window, batch.sender_code});
 }
 
 bool may_have_earlier_send(const store_contents& contents, const local_send& batch,

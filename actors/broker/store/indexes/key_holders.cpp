@@ -22,7 +22,8 @@ std::vector<stored_record> records_with_key(const store_contents& contents, repe
     if (!found) continue;
     const auto& record = found->record;
     const std::chrono::milliseconds age{query.now - first_copy_of(record).store_timestamp};
-    const auto window = std::min(query.window, held_window_of(record));
+    const auto held = held_window_of(record);
+    const auto window = name == repeat_name::half_key ? held : std::min(query.window, held);
     if (window.count() > 0 && (age < window || planted(bug::keep_expired_key))
         && (record.topic == half_topic) == (name == repeat_name::half_key)
         && sent_topic_of(record) == query.topic

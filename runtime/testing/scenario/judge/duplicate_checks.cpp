@@ -114,8 +114,8 @@ private:
     return std::min(left, std::ssize(brokers) - 1);
   }
 
-  /// A key or an SDK's id counts only for a time. Beyond a short window, only the broker name that
-  /// has an attempt still finds it, and only if the client is not Apache's remoting client.
+  /// A key or an SDK's id counts only for a time. The born time identifies the attempts of CafMQ's
+  /// clients for good.
   bool outlasts_window(const message_fate& message) const {
     const auto end = seen_.send_ended(message);
     // Time can be skipped at the moment at which a send ends.
@@ -123,12 +123,8 @@ private:
       calendar{seen_.run}.between(message.sent_at, end + 1us) + clock_skew(seen_.of, end);
     const auto window = window_of(seen_.of, seen_.role_of(message).topic);
     if (flight < window) return false;
-    if (uses_grpc(client_of(message)) && flight >= retry_window) return true;
-    const auto was_left = [&](std::string_view one) { return lacked_master(one, message); };
-    return window > 0s
-           && (client_of(message).sdk == "remoting"
-               || (broker_names(seen_.of).size() > 1
-                   && std::ranges::any_of(receivers_of(message), was_left)));
+    return uses_grpc(client_of(message)) ? flight >= retry_window
+                                         : client_of(message).sdk == "remoting" && window > 0s;
   }
 
   /// While the send was in flight, its master was down, frozen, replaced, or cut off from a name
