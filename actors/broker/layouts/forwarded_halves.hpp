@@ -33,17 +33,18 @@ public:
     order_.pop_front();
   }
 
-  /// nullopt: these are not the decision about one of them, with or without its origin.
-  std::optional<home> find(const std::vector<transaction_decision>& decisions) const {
+  /// nullopt: these are not the decision about one of them, with or without its origin. Each home
+  /// is returned once, so that no decision can go round in a circle.
+  std::optional<home> take(const std::vector<transaction_decision>& decisions) {
     if (homes_.empty() || decisions.empty() || decisions.size() > 2
         || (decisions.size() == 2 && !is_origin_entry(decisions.back())))
       return std::nullopt;
     const auto found = homes_.find({decisions.front().unique_key, decisions.front().half});
-    return found == homes_.end() ? std::nullopt : std::optional{found->second};
+    return found == homes_.end() ? std::nullopt : std::exchange(found->second, std::nullopt);
   }
 
 private:
-  using table = std::map<std::pair<std::string, queue_offset>, home>;
+  using table = std::map<std::pair<std::string, queue_offset>, std::optional<home>>;
 
   table homes_;
   std::deque<table::iterator> order_; ///< oldest first

@@ -205,7 +205,8 @@ void key_router::settle(const part& some, const caf::expected<send_receipt>& res
   for (std::size_t i = 0; i < some.numbers.size(); ++i) {
     const auto& one = send.result.messages[some.numbers[i]] = result->messages[i];
     const auto& draft = send.drafts[some.numbers[i]];
-    if (send.batch.half && one.problem == 0 && !one.broker.value.empty())
+    if (send.batch.half && one.problem == 0 && !one.broker.value.empty()
+        && one.broker.value != broker_.config().broker_name)
       halves_.add(std::string{find_property(draft.properties, property::unique_key)}, one.offset,
                   {one.broker, send.batch.topic});
   }

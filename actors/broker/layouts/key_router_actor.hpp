@@ -49,7 +49,7 @@ public:
   void add(local_send batch, promise to);
 
   copy_search& search() { return search_; }
-  const forwarded_halves& halves() const { return halves_; }
+  forwarded_halves& halves() { return halves_; }
 
 private:
   struct open_send;

@@ -436,7 +436,7 @@ caf::error layout_coordinator::check_peers(local_send& batch) {
 
 std::optional<caf::result<transactions_ended>>
 layout_coordinator::forward(const local_decisions& request) {
-  const auto home = state_->keys->halves().find(request.decisions);
+  const auto home = state_->keys->halves().take(request.decisions);
   if (!home || (request.is_permitted && !request.is_permitted(home->topic))) return std::nullopt;
   auto promise = state_->broker.promise<transactions_ended>();
   state_->peers.forward(home->broker, request,
