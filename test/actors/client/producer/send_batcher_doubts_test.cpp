@@ -123,20 +123,20 @@ TEST_CASE_FIXTURE(fixture, "D13: a send without a response stays at a master tha
   SUBCASE("its link is lost") { sends.show(view_of({"a", "b"}, {"b"}, 2), now); }
   send_receipt reached;
   reached.messages.emplace_back().broker = {"a"};
-  int probes = 0;
+  int asked = 0;
   for (const auto start = now; now < start + config.send_msg_timeout;) {
     CHECK(ends.empty());
     sends.expire(now += 50ms);
     for (const auto& one : sends.take_batches()) {
       REQUIRE(is_master_probe(one.request));
       CHECK(one.broker == link("b"));
-      if (++probes % 2 == 0)
+      if (++asked % 2 == 0)
         sends.succeeded(one.number, reached);
       else
         sends.failed(one.number, make_error(errc::service_not_available), now);
     }
   }
-  CHECK(probes > 1);
+  CHECK(asked > 1);
   REQUIRE(ends.size() == 1);
   CHECK(ends[0].code == errc::outcome_unknown);
 }

@@ -179,7 +179,7 @@ TEST_CASE("authorization: gRPC calls share a lease on the users") {
   const auto before = stage.fetches;
   for (int i = 0; i < 50; ++i) {
     stage.system.advance(gateway::rules_lease / 25);
-    stage.client.send(send_of("x"));
+    stage.client.send(send_of(std::to_string(i)));
   }
   CHECK(stage.stored("orders") == 51);
   CHECK(stage.fetches - before < 10);

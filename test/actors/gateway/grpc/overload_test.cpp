@@ -139,7 +139,8 @@ TEST_CASE("overload: many expired gRPC sends limit the open ones") {
       client.exchange();
     }
     for (int i = 0; i < 300; ++i)
-      client.http.start("SendMessage", framed(send_of("x").SerializeAsString()), client.headers);
+      client.http.start("SendMessage", framed(send_of(std::to_string(i)).SerializeAsString()),
+                        client.headers);
     client.exchange();
     cluster.system.advance(1s);
     CHECK(cluster.stored("orders") == (expired == 64 ? 300 : 8));
