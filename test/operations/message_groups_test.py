@@ -157,3 +157,41 @@ def test_a_removed_broker_closes_the_topic_until_an_operator_opens_it(cluster):
     cluster.cafmq("topic update payments --broker broker-b --perm rw")
     rest = cluster.ask("consume payments --group billing --from first --orderly --count", 12 - len(got))
     assert {one["brokerName"] for one in rest} == {"broker-b"}
+
+
+def test_message_groups_go_on_after_a_drain_that_drops_unread_messages(cluster):
+    def send(step):
+        return {one: cluster.ask("produce payments --message-group", one, text=f"{one} {step}\n")[0]["brokerName"] for one in CUSTOMERS}
+
+    cluster.cafmq("config set drainGracePeriod=0")
+    cluster.cafmq("topic create payments --queues 2")
+    homes = send(0)
+    assert set(homes.values()) == {"broker-a", "broker-b"}
+    assert cluster.ask("cluster drain broker-b --drop-unread --yes")[-1]["canStop"]
+    cluster.nodes["broker-b"].stop()
+    cluster.cafmq("cluster forget broker-b")
+    cluster.cafmq("topic update payments --queues 3")  # a new layout needs all brokers that are not retired
+    assert set(send(1).values()) == {"broker-a"}
+    kept = [f"{one} {step}" for one in CUSTOMERS for step in (0, 1) if step == 1 or homes[one] == "broker-a"]
+    got = cluster.cafmq("consume payments --group billing --from first --orderly --count", len(kept)).splitlines()
+    assert sorted(got, key=lambda line: line.split()[0]) == kept
+
+
+def test_a_cancelled_drain_no_longer_gives_up_unread_messages(cluster):
+    def retired():
+        return cluster.ask("config get retiredBrokers --broker broker-b")[0]["value"]
+
+    cluster.cafmq("config set drainGracePeriod=0 retiredBrokers=lost")
+    cluster.cafmq("topic create payments --queues 2")
+    for step in range(2):
+        sent = [cluster.ask("produce payments --message-group", one, text=f"{one} {step}\n")[0] for one in CUSTOMERS]
+        assert {one["brokerName"] for one in sent} == {"broker-a", "broker-b"}
+        if step == 0:
+            cluster.cafmq("cluster drain broker-b --drop-unread --yes")
+            assert retired() == "broker-b,lost"
+            cluster.cafmq("cluster drain broker-b --cancel")
+            assert retired() == "lost"
+            wait_for(lambda: all(one["perm"] == 6 for one in cluster.route("payments")["queueDatas"])
+                     and "orderTopicConf" not in cluster.route("payments"), "broker-b is in the layout again")
+    got = cluster.cafmq("consume payments --group billing --from first --orderly --count 12").splitlines()
+    assert sorted(got, key=lambda line: line.split()[0]) == [f"{one} {step}" for one in CUSTOMERS for step in (0, 1)]

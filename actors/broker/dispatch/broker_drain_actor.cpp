@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/rules/drain_rules.hpp"
 #include "actors/rules/group_rules.hpp"
+#include "actors/rules/retired_brokers.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "messages/codec/delayed_records.hpp"
@@ -83,7 +84,10 @@ std::int32_t routed_permission(const state& broker) {
 }
 
 bool is_drained_of(const state& broker, const topic_name& topic) {
-  return broker.drain->status.is_settled && !broker.drain->unread_topics.contains(topic);
+  if (!broker.drain->status.is_settled) return false;
+  // With its own name in that setting, an operator has given up its unread messages.
+  return !broker.drain->unread_topics.contains(topic)
+         || is_retired_by(broker.config.retired_brokers, {broker.config.broker_name});
 }
 
 std::optional<bool> is_fully_drained(const state& broker) {

@@ -1,6 +1,9 @@
 #include <CLI/CLI.hpp>
 #include <memory>
+#include <sstream>
 
+#include "actors/rules/definition_rules.hpp"
+#include "actors/rules/retired_brokers.hpp"
 #include "runtime/admin/reports/drain_report.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/loss_prompt.hpp"
@@ -46,11 +49,46 @@ void print_drain(const drain_options& options, const drain_status& status, bool 
         + "\n");
 }
 
+constexpr const char* retired_key = "broker.retiredBrokers";
+
+/// The setting retiredBrokers of a running replica of the broker.
+result<std::string> retired_brokers_at(admin& cluster, const std::string& broker) {
+  result<std::string> found = failure{errc::broker_not_exist, "broker " + broker + " is offline"};
+  for (const auto& one : value_or_fail(cluster.brokers())) {
+    if (one.name.value != broker) continue;
+    const auto settings = cluster.settings(one);
+    if (settings) return setting_in(*settings, retired_key).value_or("");
+    found = settings.error();
+  }
+  return found;
+}
+
+/// A drained broker with its own name in retiredBrokers leaves the layouts of its topics although
+/// it has unread messages. `list`: the present value.
+void set_retired(admin& cluster, const std::string& broker, std::string list, bool is_retired) {
+  if (is_retired_by(list, {broker}) == is_retired) return;
+  std::erase(list, ' ');
+  std::istringstream names{list};
+  auto wanted = is_retired ? broker : std::string{};
+  for (std::string name; std::getline(names, name, ',');)
+    if (!name.empty() && name != broker) wanted += (wanted.empty() ? "" : ",") + name;
+  value_or_fail(cluster.change_settings({{retired_key + ("=" + wanted)}}, {.broker = broker}));
+}
+
+void give_up_unread(const drain_options& options, admin& cluster, const drain_status& status) {
+  confirm_loss(std::to_string(unread_of(status))
+                 + " unread messages, counted once per group, will be lost with " + options.broker,
+               options.yes);
+  set_retired(cluster, options.broker, value_or_fail(retired_brokers_at(cluster, options.broker)),
+              true);
+}
+
 exit_code watch_drain(const drain_options& options, admin& cluster, stop_signal& stop) {
   using clock = std::chrono::steady_clock;
   constexpr std::chrono::milliseconds between_looks{250};
   constexpr std::chrono::seconds between_lines{2};
   std::string shown;
+  bool is_given_up = false;
   for (auto next_line = clock::now();;) {
     const auto found = cluster.drain_progress({options.broker});
     if (!found && found.error().code == errc::no_permission) throw failed_command(found.error());
@@ -60,11 +98,11 @@ exit_code watch_drain(const drain_options& options, admin& cluster, stop_signal&
       throw command_failed(exit_code::failed, "the master of " + options.broker
                                                 + " is not being drained; repeat the command");
     const bool can_stop = options.drop_unread ? status.is_settled : is_drained(status);
-    if (can_stop && !status.unread.empty())
-      confirm_loss(std::to_string(unread_of(status))
-                     + " unread messages, counted once per group, will be lost with "
-                     + options.broker,
-                   options.yes);
+    if (can_stop && !status.unread.empty() && !is_given_up) {
+      give_up_unread(options, cluster, status);
+      is_given_up = true;
+      continue; // the drain is settled again when the other brokers have stored the new layouts
+    }
     if (can_stop || (drain_text(status) != shown && clock::now() >= next_line)) {
       print_drain(options, status, can_stop);
       shown = drain_text(status);
@@ -89,6 +127,8 @@ exit_code drain_broker(const drain_options& options) {
   auto cluster = open_admin(options);
   if (options.cancel) {
     value_or_fail(cluster.cancel_drain({options.broker}));
+    if (const auto retired = retired_brokers_at(cluster, options.broker))
+      set_retired(cluster, options.broker, *retired, false);
     print(options.json
             ? json_line{}.text("brokerName", options.broker).text("phase", "none").str() + "\n"
             : options.broker + " is no longer being drained; what was moved stays at its target\n");
