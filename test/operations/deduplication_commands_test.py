@@ -30,7 +30,8 @@ def two_brokers() -> Iterator[LoopbackCluster]:
     with LoopbackCluster(environment=bare_environment()) as made:
         made.add_name_server().start()
         for name in ("broker-a", "broker-b"):
-            made.add_replica(name, SMALL_STORE | {"storePathRootDir": name}, brokerName=name).start()
+            made.add_replica(name, SMALL_STORE | {"storePathRootDir": name}, brokerName=name, drainGracePeriod=0,
+                             clusterSyncInterval=1000).start()
         wait_for(lambda: len(made.masters()) == 2, "both brokers register")
         made.cafmq("topic create payments --deduplicate 1h")
         yield made
@@ -68,18 +69,77 @@ def test_the_window_is_set_shown_and_removed(node: SingleNode) -> None:
     with Connection(node.broker_port) as broker:
         broker.must(request(UPDATE_TOPIC, topic="payments", defaultTopic="TBW102", readQueueNums=4, writeQueueNums=4, perm=6,
                             topicFilterType="SINGLE_TAG", order="false", attributes="+deduplication.window=120m"))
-    assert node.ask("topic create payments --deduplicate 2")[0]["outcome"] == "unchanged"
+    assert node.ask("topic create payments --deduplicate 2h")[0]["outcome"] == "unchanged"
     assert "cafmq topic update payments --deduplicate 90s" in node.cafmq("topic create payments --deduplicate 90s", code=1)
     pay(node)
     shorter = node.run("topic update payments --deduplicate 90s")
     assert shorter.stdout.endswith("90s\n") and not shorter.stderr
     node.cafmq("topic update payments --perm rw")
     assert windows() == (90, ["90s"])
-    for wrong in ("0", "0s", "73h", "4d", "1.5h", "soon", "-1"):
-        assert "--deduplicate is a time from 1s to 72h" in node.run(f"topic update payments --deduplicate={wrong}", code=2).stderr
+    for wrong in ("0", "0s", "73h", "4d", "1.5h", "soon", "-1", "24"):
+        assert "--deduplicate is a time from 1s to 72h with its unit" in node.run(f"topic update payments --deduplicate={wrong}", code=2).stderr
     node.cafmq("topic update payments --deduplicate none")
     assert windows() == (0, ["none"])
     assert not pay(node)[0]["repeat"] and stored(node) == 2
+
+
+def test_an_empty_option_of_a_topic_is_refused(node: SingleNode) -> None:
+    before = node.cafmq("topic list"), node.cafmq("topic show payments")
+    for option in ("--deduplicate", "--retention", "--size-limit", "--at-limit", "--type", "--perm", "--broker", "--cluster"):
+        for command in ("topic create refunds", "topic update payments"):
+            assert f"{option}: it is empty" in node.run(command, option, "", code=2).stderr
+    for option in ("--queues", "--read-queues", "--write-queues"):
+        assert option in node.run("topic update payments", option, "", code=2).stderr
+    assert "--broker: it is empty" in node.run("topic delete payments --yes --broker", "", code=2).stderr
+    assert (node.cafmq("topic list"), node.cafmq("topic show payments")) == before
+
+
+@pytest.mark.parametrize("window", ["none", "10m"])
+def test_different_windows_are_reported_with_their_remedy(two_brokers: Cluster, window: str) -> None:
+    def findings() -> list[str]:
+        return [one["what"] for one in two_brokers.ask("doctor", code=None) if one["state"] == "disagreement"]
+
+    remedy = "topic update payments --deduplicate 1h"
+    two_brokers.cafmq("topic update payments --broker broker-b --deduplicate", window)
+    assert two_brokers.cafmq("topic show payments").endswith(
+        f"deduplication window on broker-a: 1h\ndeduplication window on broker-b: {window}\n"
+        f"the windows differ, so repeats can be stored; run cafmq {remedy}\n")
+    warning = f"cafmq: repeats can be stored, because topic payments has no deduplication window on broker-b; to change that: cafmq {remedy}\n"
+    assert two_brokers.run("produce payments --dedup-key order", text=LINES).stderr == (warning if window == "none" else "")
+    wait_for(lambda: len(findings()) == 2, "both brokers report the difference")
+    assert findings()[0].endswith(f"topic payments has different deduplication windows (1h here, {window} on broker broker-b), "
+                                  f"so it can store repeats; run cafmq {remedy}")
+    assert findings()[1].endswith(remedy)
+    two_brokers.cafmq(remedy)
+    wait_for(lambda: not findings(), "the windows are equal")
+    assert two_brokers.cafmq("topic show payments").endswith("deduplication window on broker-b: 1h\n")
+
+
+def test_no_key_of_produce_is_that_of_a_further_line(node: SingleNode) -> None:
+    _, second = pay(node, key="invoice", text="17.50\n17.50\n")
+    assert "--property DEDUP_KEY=invoice#2" in node.run("produce payments --dedup-key invoice#2", text="17.50\n", code=2).stderr
+    assert node.ask("produce payments --property DEDUP_KEY=invoice#2", text="17.50\n") == [second | {"repeat": True}]
+    for key in ("invoice#", "invoice#2b", "invoice2", "2"):
+        assert not pay(node, key=key)[0]["repeat"]
+    assert stored(node) == 6
+
+
+def test_the_commit_of_a_repeat_promises_no_delivery(node: SingleNode) -> None:
+    pay(node)
+    half, = pay(node, "--transaction", "unknown")
+    assert node.cafmq("transaction resolve", half["msgId"], "commit") \
+        == f"message {half['msgId']} is committed, and will be delivered unless it repeats a deduplication key\n"
+    assert stored(node) == 1
+
+
+def test_no_key_needs_a_broker_whose_drain_has_dropped_unread_messages(two_brokers: Cluster) -> None:
+    first = pay(two_brokers, text=LINES)
+    assert {one["brokerName"] for one in first} == {"broker-a", "broker-b"}
+    last = two_brokers.ask("cluster drain broker-b --drop-unread --yes")[-1]
+    assert last["canStop"] and last["unread"] > 0
+    two_brokers.nodes["broker-b"].kill()
+    assert pay(two_brokers, text=LINES) == [one | {"repeat": True} for one in first]
+    assert [(one["brokerName"], one["repeat"]) for one in pay(two_brokers, key="new", text=LINES)] == [("broker-a", False)] * 20
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)

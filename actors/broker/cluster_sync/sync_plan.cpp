@@ -12,6 +12,7 @@
 #include "config/settings_overlay.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/message_type.hpp"
 
 namespace cafmq {
@@ -52,6 +53,27 @@ void plan_lacking_topic(const broker_definitions& own, const topic_by_broker& ot
                               + ", but not here; repeat cafmq topic create or cafmq topic delete");
 }
 
+/// Each broker proposes the longest window, which loses no key.
+void compare_windows(const topic_config& own, const topic_by_broker& others, sync_plan& plan) {
+  const auto here = deduplication_window_of(own);
+  auto longest = here;
+  const auto text_of = [](std::chrono::seconds window) {
+    return window.count() > 0 ? deduplication_window_text(window) : "none";
+  };
+  std::string differences;
+  for (const auto& [broker, topic] : others) {
+    const auto there = deduplication_window_of(*topic);
+    longest = std::max(longest, there);
+    if (there != here) differences += ", " + text_of(there) + " on broker " + broker;
+  }
+  if (differences.empty()) return;
+  const auto& name = own.topic.value;
+  plan.disagreements.insert("topic " + name + " has different deduplication windows ("
+                            + text_of(here) + " here" + differences
+                            + "), so it can store repeats; run cafmq topic update " + name
+                            + " --deduplicate " + text_of(longest));
+}
+
 void plan_topic(const topic_config& own, const topic_by_broker& others, sync_plan& plan) {
   auto wanted = own;
   for (const auto& [broker, topic] : others)
@@ -71,6 +93,7 @@ void plan_topic(const topic_config& own, const topic_by_broker& others, sync_pla
   if (other != others.end())
     plan.disagreements.insert(subject + " has another message type on broker " + other->first
                               + "; set it with cafmq topic update --type");
+  compare_windows(wanted, others, plan);
 }
 
 void plan_topics(const broker_definitions& own, const peer_definitions& masters,

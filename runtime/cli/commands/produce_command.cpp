@@ -326,13 +326,31 @@ std::optional<std::pair<std::string_view, std::string>> delay_of(const produce_o
 bool warn_unless_deduplicated(const client& shared, const std::string& topic) {
   const auto settings = admin{shared}.topic_settings({topic});
   if (!settings || settings->empty()) return false;
-  if (std::ranges::any_of(*settings, [](const auto& one) {
-        return deduplication_window_of(one.second).count() == 0;
-      }))
-    say("--dedup-key has no effect, because topic " + topic
-        + " does not deduplicate; to change that: cafmq topic update " + topic
-        + " --deduplicate 1h");
+  std::chrono::seconds longest{};
+  std::string without;
+  for (const auto& [broker, config] : *settings) {
+    const auto window = deduplication_window_of(config);
+    longest = std::max(longest, window);
+    if (window.count() == 0) without += (without.empty() ? "" : ", ") + broker.value;
+  }
+  const auto remedy = "; to change that: cafmq topic update " + topic + " --deduplicate ";
+  if (longest.count() == 0)
+    say("--dedup-key has no effect, because topic " + topic + " does not deduplicate" + remedy
+        + "1h");
+  else if (!without.empty())
+    say("repeats can be stored, because topic " + topic + " has no deduplication window on "
+        + without + remedy + deduplication_window_text(longest));
   return true;
+}
+
+/// Empty if the key is valid. No key of one command may be that of a further message of another.
+std::string deduplication_key_fault(const std::string& key) {
+  if (key.empty()) return "it is empty";
+  const auto last = key.find_last_not_of("0123456789");
+  if (last == std::string::npos || last + 1 == key.size() || key[last] != '#') return {};
+  return "an ending of # and digits is reserved for the further messages of a key; to send one of "
+         "those again, use --property DEDUP_KEY="
+         + key;
 }
 
 void check_combination(const produce_options& options, bool delay) {
@@ -430,7 +448,7 @@ void add_delivery(CLI::App& command, produce_options& options) {
                 "The deduplication key, for a topic with --deduplicate. Further messages get "
                 "KEY#2, KEY#3 and so on, so the same input is stored once")
     ->type_name("KEY")
-    ->check([](const std::string& key) { return std::string{key.empty() ? "it is empty" : ""}; });
+    ->check(deduplication_key_fault);
   command.add_option("--message-group", options.message_group,
                      "Messages of one group stay in one queue, in order");
   command

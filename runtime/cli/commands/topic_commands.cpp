@@ -57,10 +57,11 @@ std::int32_t permission_of(const std::string& text) {
 
 std::chrono::seconds window_of(const std::string& text) {
   if (text == "none") return {};
-  const auto window = parse_retention(text);
-  if (!window || window->count() == 0 || *window > deduplication_window_max)
-    throw command_failed(exit_code::wrong_use,
-                         "--deduplicate is a time from 1s to 72h, such as 10m or 1h, or none");
+  const auto window = parse_deduplication_window(text);
+  if (!window)
+    throw command_failed(
+      exit_code::wrong_use,
+      "--deduplicate is a time from 1s to 72h with its unit, such as 10m or 1h, or none");
   return *window;
 }
 
@@ -474,6 +475,20 @@ json_line& add_usage(json_line& line, const topic_usage& usage) {
   return line;
 }
 
+std::string windows_text(const std::string& topic,
+                         const std::map<broker_name, topic_config>& settings) {
+  std::set<std::chrono::seconds> windows;
+  std::string text;
+  for (const auto& [broker, config] : settings) {
+    windows.insert(deduplication_window_of(config));
+    text += "deduplication window on " + broker.value + ": " + window_shown(config) + "\n";
+  }
+  if (windows.empty() || windows.rbegin()->count() == 0) return {};
+  if (windows.size() == 1) return text;
+  return text + "the windows differ, so repeats can be stored; run cafmq topic update " + topic
+         + " --deduplicate " + deduplication_window_text(*windows.rbegin()) + "\n";
+}
+
 exit_code show_topic(const topic_options& options) {
   text_table table{
     {"broker", "queue", "min offset", "max offset", "messages", "last stored", "state"}};
@@ -509,10 +524,7 @@ exit_code show_topic(const topic_options& options) {
   auto text = table.render();
   for (const auto& [broker, usage] : topic.usage)
     text += usage_text(broker, usage);
-  for (const auto& [broker, config] : settings)
-    if (deduplication_window_of(config).count() > 0)
-      text += "deduplication window on " + broker.value + ": " + window_shown(config) + "\n";
-  if (!options.json) print(text);
+  if (!options.json) print(text + windows_text(options.topic, settings));
   return topic.unreachable.empty() ? exit_code::ok : exit_code::failed;
 }
 
@@ -532,9 +544,16 @@ CLI::App* add(CLI::App& topic, const char* name, const char* about,
   return command;
 }
 
+/// An empty value, as from an unset shell variable, would count as an option that was not given.
+CLI::Option* add_text(CLI::App& command, const char* name, std::string& value, const char* about) {
+  return command.add_option(name, value, about)->check([](const std::string& given) {
+    return std::string{given.empty() ? "it is empty" : ""};
+  });
+}
+
 void add_place(CLI::App& command, topic_options& options) {
-  command.add_option("-c,--cluster", options.cluster, "Only on brokers of this cluster");
-  command.add_option("-b,--broker", options.broker, "Only on this broker");
+  add_text(command, "-c,--cluster", options.cluster, "Only on brokers of this cluster");
+  add_text(command, "-b,--broker", options.broker, "Only on this broker");
 }
 
 void add_shape(CLI::App& command, topic_options& options) {
@@ -545,29 +564,25 @@ void add_shape(CLI::App& command, topic_options& options) {
   command.add_option("--read-queues", options.read_queues, "Number of read queues")->check(count);
   command.add_option("--write-queues", options.write_queues, "Number of write queues")
     ->check(count);
-  command.add_option("--perm", options.permission, "r, w or rw: what clients may do");
-  command.add_option(
-    "--type", options.type,
+  add_text(command, "--perm", options.permission, "r, w or rw: what clients may do");
+  add_text(
+    command, "--type", options.type,
     "Only messages of this type: normal, fifo, delay, transaction, priority, lite; mixed: all");
-  command
-    .add_option("--retention", options.retention,
-                "How long its messages are kept, such as 12h or 90d; default: as the broker's "
-                "fileReservedTime, or with a tier its tieredStoreFileReservedTime")
+  add_text(command, "--retention", options.retention,
+           "How long its messages are kept, such as 12h or 90d; default: as the broker's "
+           "fileReservedTime, or with a tier its tieredStoreFileReservedTime")
     ->type_name("TIME");
-  command
-    .add_option("--size-limit", options.size_limit,
-                "How much it may store on each broker, such as 500M or 10G; none: no limit. "
-                "Consumed messages expire early to stay below it")
+  add_text(command, "--size-limit", options.size_limit,
+           "How much it may store on each broker, such as 500M or 10G; none: no limit. "
+           "Consumed messages expire early to stay below it")
     ->type_name("SIZE");
-  command
-    .add_option("--at-limit", options.at_limit,
-                "When unconsumed messages fill the size limit: refuse sends, which is the default, "
-                "or expire the oldest messages unread")
+  add_text(command, "--at-limit", options.at_limit,
+           "When unconsumed messages fill the size limit: refuse sends, which is the default, "
+           "or expire the oldest messages unread")
     ->check(CLI::IsMember({"refuse", "expire"}));
-  command
-    .add_option("--deduplicate", options.deduplicate,
-                "For this long, such as 10m or 1h, store only one message with the same property "
-                "DEDUP_KEY, or else with the same id; at most 72h; none: store all")
+  add_text(command, "--deduplicate", options.deduplicate,
+           "For this long, such as 10m or 1h, store only one message with the same property "
+           "DEDUP_KEY, or else with the same id; at most 72h; none: store all")
     ->type_name("TIME");
   command.add_flag("--order", options.order, "Mark it as an order topic");
 }

@@ -67,10 +67,10 @@ exit_code resolve(const transaction_options& options) {
   const auto* state = is_committed                     ? "COMMITTED"
                       : end == transaction_end::parked ? "PARKED"
                                                        : "ROLLED_BACK";
-  const auto* sentence = is_committed ? " is committed and will be delivered\n"
-                         : end == transaction_end::parked
-                           ? " stays parked and is not delivered\n"
-                           : " is rolled back and will not be delivered\n";
+  const auto* sentence =
+    is_committed ? " is committed, and will be delivered unless it repeats a deduplication key\n"
+    : end == transaction_end::parked ? " stays parked and is not delivered\n"
+                                     : " is rolled back and will not be delivered\n";
   if (options.json)
     print(json_line{}.text("msgId", options.id).text("state", state).str() + "\n");
   else
