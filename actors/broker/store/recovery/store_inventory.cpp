@@ -235,7 +235,12 @@ std::string incomplete_folder(const store_contents& contents,
     if (const auto max = listed[queue->name];
         queue->units.max() > max && has_stale_units(queue->units, max, expected.end))
       return folder_of(queue->name);
-  if (!key_index_scan::has_sound_headers(contents)) return "index";
+  if (!key_index_scan::has_sound_headers(contents) || !has_listed_keys(contents, expected))
+    return "index";
+  return {};
+}
+
+bool has_listed_keys(const store_contents& contents, const store_checkpoint_contents& expected) {
   const auto ranges = contents.index.ranges();
   // The keys of one record can be in two files, so each end needs a file of its own.
   auto next = ranges.begin();
@@ -243,10 +248,10 @@ std::string incomplete_folder(const store_contents& contents,
     if (end < contents.log.begin() || is_deleted(contents, end)) continue;
     next = std::find_if(next, ranges.end(),
                         [end](const auto& one) { return one.first <= end && end <= one.second; });
-    if (next == ranges.end()) return "index";
+    if (next == ranges.end()) return false;
     ++next;
   }
-  return {};
+  return true;
 }
 
 caf::error check_epoch_starts(const store_contents& contents, log_position synced_end) {

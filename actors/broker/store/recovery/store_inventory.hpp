@@ -24,6 +24,9 @@ caf::expected<std::vector<std::string>> check_inventory(store_contents& contents
 std::string incomplete_folder(const store_contents& contents,
                               const store_checkpoint_contents& expected);
 
+/// Whether the files of the key index reach as far as they did at the checkpoint.
+bool has_listed_keys(const store_contents& contents, const store_checkpoint_contents& expected);
+
 /// A log is truncated where an epoch starts, so an old copy of a segment has another record there
 /// than its queue says. It follows the recovery of the queues. Error: as `incomplete_store`.
 caf::error check_epoch_starts(const store_contents& contents, log_position synced_end);

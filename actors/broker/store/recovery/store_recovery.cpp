@@ -327,6 +327,25 @@ caf::expected<std::optional<recovered_store>> rebuild(store_contents& contents,
   return walked;
 }
 
+/// Whether a record between the end of the key index and `position` can have keys.
+bool index_ends_before(const store_contents& contents, log_position position) {
+  const auto source = source_of(contents.log);
+  const auto last = contents.index.empty() ? log_position{-1} : contents.index.end_position();
+  std::vector<index_key> keys;
+  for (auto at = std::max(last, contents.log.begin()); at < position && keys.empty();) {
+    const auto checked = check_record(contents.log.written(at), body_check::header);
+    if (checked.kind == record_kind::blank) {
+      at = source.next_segment(at);
+      continue;
+    }
+    if (!is_record_at(checked, at)) return true;
+    if (at > last && has_indexed_keys(contents.config, checked.record))
+      dispatch(checked.record, contents.delays, 0, &keys);
+    at = at + checked.size;
+  }
+  return !keys.empty();
+}
+
 bool queues_miss_files(const store_contents& contents) {
   const bool nothing_expired = contents.log.begin().value == 0;
   const auto queues = contents.queues.all();
@@ -412,6 +431,7 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
   const auto former = former_queues(contents);
   const auto former_end = dispatched_until(contents);
   const log_gap last{expected.last_record, expected.end};
+  const bool had_listed_keys = has_listed_keys(contents, expected);
   auto start = contents.log.begin();
   const auto vouched_until =
     newest_segment_before(contents.log, checkpoint.safe_time(contents.config.message_index_enable));
@@ -426,6 +446,8 @@ caf::expected<recovered_store> recover(store_contents& contents, last_exit exit,
       if (auto cut = queue->units.truncate(start); !cut) return cut.error();
     if (auto cut = contents.index.truncate(start); !cut) return cut.error();
   }
+  // The walk adds keys to an older copy of the index, which then ends where it should.
+  lacks_keys = lacks_keys || (!had_listed_keys && index_ends_before(contents, start));
   caf::expected<std::optional<recovered_store>> walked{std::nullopt};
   if (!queues_miss_files(contents)) {
     log_walk walk{contents, start, store_time_before(contents, start), now, last, true};
