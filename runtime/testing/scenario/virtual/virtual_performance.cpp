@@ -33,9 +33,29 @@ std::span<const char> frames_for_client_in(const caf::message& what) {
   return what.get_as<remote::frames_received>(0).frames;
 }
 
+/// The responses to pings and probes name no record. Nor does a search that has found nothing.
+bool names_record(const send_receipt& receipt) {
+  return receipt.first_position.value != 0 || receipt.store_timestamp != 0;
+}
+
+/// A receipt for each stored message that it lists, because these can be from different brokers.
+/// One without a list is returned as it is.
+std::vector<send_receipt> parts_of(const send_receipt& receipt) {
+  if (receipt.messages.empty()) return {receipt};
+  std::vector<send_receipt> parts;
+  for (const auto& one : receipt.messages)
+    if (auto part = receipt_of(receipt, {one}); names_record(part))
+      parts.push_back(std::move(part));
+  return parts;
+}
+
 /// The acknowledgements in a network message of either protocol.
 std::vector<send_receipt> receipts_in(const caf::message& what) {
-  if (what.match_elements<send_receipt>()) return {what.get_as<send_receipt>(0)};
+  if (what.match_elements<send_receipt>()) {
+    const auto& receipt = what.get_as<send_receipt>(0);
+    if (std::ranges::none_of(parts_of(receipt), names_record)) return {};
+    return {receipt};
+  }
   auto rest = frames_for_client_in(what);
   if (rest.empty()) return {};
   std::vector<send_receipt> receipts;
@@ -105,7 +125,8 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       note_reign(what.get_as<replica_directive>(0).told.reign);
     for (const auto& receipt : receipts_in(what)) {
       const auto& receiver = cluster_.system.scheduler().name_of(to);
-      tell_if_new(duties_.acknowledged(who, receiver, receipt));
+      for (const auto& part : parts_of(receipt))
+        tell_if_new(duties_.acknowledged(who, receiver, part));
       if (receipt.first_position.value > 0 && is_consumer(receiver))
         tell_if_new(
           event{.what = happening::returned, .who = who, .position = receipt.first_position.value});
