@@ -38,9 +38,12 @@ std::optional<event> duty_watch::acknowledged(const std::string& process, const 
   const auto own = duties_.find(process);
   if (own == duties_.end() || received_[process].extract(place)) return std::nullopt;
   receipts_[own->second.broker][receipt.first_position.value] = process;
-  // An in-sync slave can be elected during the master's lease. It confirms nothing after that, and
-  // this status says so.
-  if (receipt.status == send_status::flush_slave_timeout) return std::nullopt;
+  // Controllers can elect an in-sync slave during the master's lease. It confirms nothing after
+  // that, and these statuses say so: the second one if the slaves have left the master's count by
+  // then.
+  if (receipt.status == send_status::flush_slave_timeout
+      || (receipt.status == send_status::slave_not_available && reigns_[process] > 0))
+    return std::nullopt;
   const auto newest = offices_.find(own->second.broker);
   const auto reign = std::max(own->second.epoch, reigns_[process]);
   if (newest == offices_.end() || newest->second.master == process || newest->second.epoch <= reign)
