@@ -7,7 +7,7 @@
 
 // A producer that gets no response cannot tell a frozen master from a slow connection. So it asks
 // another broker, with a batch without messages (decision 0011). The receipt has one entry, with
-// only the name, for each other broker of the topic whose master responds to that one.
+// only the name, for each broker of the topic whose master responds to the name server.
 
 namespace cafmq {
 
@@ -22,7 +22,7 @@ inline send_batch master_probe(topic_name topic) {
   return probe;
 }
 
-/// With `only_finds`, it comes from that broker, and any receipt is the response.
+/// With `only_finds`, it is a proxy's ping, and any receipt is the response.
 inline bool is_master_probe(const send_batch& batch) { return batch.count == 0 && batch.repeated; }
 
 } // namespace cafmq

@@ -115,6 +115,7 @@ caf::error add_message(envelope& from, const decoded_message& one, translated_se
   append_property(properties, property::cluster, from.facts.cluster);
   append_broker_properties(properties);
   if (auto why = check_sent_properties(from.common.topic, properties.size())) return why;
+  if (born < 0) return make_error(errc::message_illegal, "a message has a born time before 1970");
   auto message = from.common;
   message.flag = flag;
   if (born != 0) message.born_timestamp = born;

@@ -101,6 +101,20 @@ def test_a_forwarded_transaction_commits_without_a_check(site, java):
     assert "check" not in dict(java.requests)
 
 
+@pytest.mark.parametrize("first", ["commit", "unknown"])
+def test_a_transaction_is_repeated_after_its_key_has_got_a_new_home(site, first):
+    topic = new_topic(site)
+    lines = "".join(f"{key}\n" for key in KEYS)
+    send = f"produce {topic} --dedup-key tx --transaction"
+    site.run(f"{send} {first}", text=lines)
+    site.run(f"topic update {topic} --queues 5")
+    assert [one["status"] for one in site.ask(f"{send} commit", text=lines)] == ["COMMITTED"] * len(KEYS)
+    for one in site.ask("transaction list", code=(0, 3)):
+        site.run(f"transaction resolve {one['msgId']} commit")
+    wait_for(lambda: not site.ask("transaction list", code=(0, 3)), "the end of all transactions", 30)
+    assert site.bodies(topic) == sorted(KEYS)
+
+
 def test_a_rollback_frees_the_key(site, java, monkeypatch):
     topic = new_topic(site)
     with monkeypatch.context() as patch:
@@ -216,7 +230,7 @@ def test_only_the_keys_of_a_home_without_a_master_fail(own_site):
     home = homes(own_site, topic)
     assert sorted(home) == sorted(KEYS)
     assert set(problems) == {key for key in KEYS if home[key] == "broker-b"}
-    assert all("CODE: 14" in one and "broker-b has this deduplication key" in one for one in problems.values()), problems
+    assert all("CODE: 14" in one and "key belongs on broker broker-b" in one for one in problems.values()), problems
 
 
 def test_keys_survive_the_crashes_of_a_lone_broker(own_site):

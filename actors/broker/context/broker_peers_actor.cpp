@@ -12,6 +12,7 @@
 #include "messages/errors.hpp"
 #include "messages/group_flow.hpp"
 #include "messages/name_server.hpp"
+#include "messages/reachability.hpp"
 
 namespace cafmq {
 
@@ -99,6 +100,27 @@ void broker_peers::look_up(const topic_name& topic,
           then(names);
         },
         fail);
+  };
+  make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
+    .then(take, fail);
+}
+
+void broker_peers::find_masters(
+  const topic_name& topic, const std::function<void(caf::expected<std::set<broker_name>>)>& then) {
+  const auto server = name_server_(name_server_turn_);
+  if (!server) return then(make_error(errc::no_name_server));
+  const auto fail = [=](const caf::error& why) { then(why); };
+  const auto take = [=, this](const topic_route& route) {
+    const auto list = [=](const name_server_status& status) {
+      std::set<broker_name> names;
+      for (const auto& one : route.brokers)
+        if (one.addresses.contains(0)
+            && std::ranges::count(status.silent_replicas, one.addresses.at(0)) == 0)
+          names.insert(one.broker);
+      then(names);
+    };
+    make_request(broker_.actor(), server, peer_request_limit, get_name_server_status{})
+      .then(list, fail);
   };
   make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
     .then(take, fail);

@@ -32,6 +32,9 @@ public:
   /// Asks a name server for the brokers of the topic, and for all addresses.
   void look_up(const topic_name& topic,
                const std::function<void(caf::expected<std::set<broker_name>>)>& then);
+  /// Those of the topic that have a master which responds to the name server.
+  void find_masters(const topic_name& topic,
+                    const std::function<void(caf::expected<std::set<broker_name>>)>& then);
   /// Those of the topic that the name server expects back. Call it after `look_up`.
   void find_missing(const topic_name& topic,
                     const std::function<void(caf::expected<std::set<broker_name>>)>& then);

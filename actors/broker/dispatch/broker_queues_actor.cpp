@@ -75,12 +75,11 @@ caf::error check_door(pointer self, local_send& batch) {
   if (batch.only_finds || batch.repeated) {
     const auto* topic =
       is_open_to_clients(batch.topic) ? broker.topics->find_open(batch.topic) : nullptr;
-    if (batch.only_finds)
-      return topic != nullptr ? caf::error{} : make_error(errc::topic_not_exist);
+    if (batch.only_finds && topic == nullptr) return make_error(errc::topic_not_exist);
     // D12: a broker that accepts no sends any more can have stored an earlier attempt.
-    if (topic != nullptr && batch.layout == 0 && !batch.key_hash)
+    if (topic != nullptr && (batch.only_finds || (batch.layout == 0 && !batch.key_hash)))
       batch.refusal = check_writable(broker.config, *topic);
-    if (batch.refusal) return {};
+    if (batch.only_finds || batch.refusal) return {};
   }
   // The message groups of a closed broker have moved, so their senders must choose again.
   if (batch.layout != 0 && (broker.config.broker_permission & permission::write) == 0)
@@ -118,6 +117,7 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
     if (batch.queue.value < 0
         || batch.queue.value >= std::max(topic.read_queues, topic.write_queues))
       batch.queue = {};
+    if (batch.only_finds) static_cast<void>(broker.layouts->check_peers(batch));
   } else {
     const auto wrong_type = check_type(topic, batch);
     if (auto refused = wrong_type ? caf::error{} : broker.layouts->place(batch)) return refused;

@@ -90,9 +90,11 @@ void key_router::add(local_send batch, promise to) {
   part all{send, std::vector<std::size_t>(drafts.size())};
   std::iota(all.numbers.begin(), all.numbers.end(), 0);
   if (send->batch.key_window.count() > 0) return route(all);
-  search_.find_retries(send->batch, [=, this](const send_receipt& found, const caf::error&) {
-    store(take_found(all, found));
-  });
+  search_.find_retries(send->batch,
+                       [=, this](const send_receipt& found, const caf::error& problem) {
+                         const auto rest = take_found(all, found);
+                         problem && !rest.numbers.empty() ? fail(rest, problem) : store(rest);
+                       });
 }
 
 void key_router::route(const part& some) {
@@ -145,8 +147,8 @@ void key_router::forward(part some, const queue_route& home, std::int64_t versio
     if (!is_closed && !broker_peers::is_unreachable(why) && code != errc::outcome_unknown)
       return fail(again, why);
     const auto problem =
-      make_error(errc::service_not_available,
-                 "broker " + broker.value + " has this deduplication key: " + sentence(why));
+      make_error(errc::service_not_available, "the deduplication key belongs on broker "
+                                                + broker.value + ", which fails: " + sentence(why));
     peers_.is_failing(broker) ? fail(again, problem) : route_later(again, problem);
   };
   peers_.forward(home.broker, forwarded, take);
@@ -174,14 +176,14 @@ void key_router::search_and_store(const part& some, const layout_record& record)
 }
 
 key_router::part key_router::take_found(const part& some, const send_receipt& found) {
-  part rest{some.of, {}, some.is_in_doubt}, repeats{some.of, {}};
+  part rest{some.of, {}, some.is_in_doubt}, settled{some.of, {}};
   std::vector<stored_message> copies;
   for (std::size_t i = 0; i < some.numbers.size(); ++i) {
-    const bool is_repeat = found.messages[i].repeat != repeat_kind::none;
-    (is_repeat ? repeats : rest).numbers.push_back(some.numbers[i]);
-    if (is_repeat) copies.push_back(found.messages[i]);
+    const bool is_settled = copy_search::is_settled(found.messages[i]);
+    (is_settled ? settled : rest).numbers.push_back(some.numbers[i]);
+    if (is_settled) copies.push_back(found.messages[i]);
   }
-  if (!copies.empty()) settle(repeats, receipt_of(found, std::move(copies)));
+  if (!copies.empty()) settle(settled, receipt_of(found, std::move(copies)));
   return rest;
 }
 

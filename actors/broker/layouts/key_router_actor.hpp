@@ -66,7 +66,7 @@ private:
   void route_later(const part& some, const caf::error& why);
   void forward(part some, const queue_route& home, std::int64_t version);
   void search_and_store(const part& some, const layout_record& record);
-  /// Ends those that are repeats, and returns the others.
+  /// Ends those that another broker has settled, and returns the others.
   part take_found(const part& some, const send_receipt& found);
   void store(const part& some);
   void settle(const part& some, const caf::expected<send_receipt>& result);

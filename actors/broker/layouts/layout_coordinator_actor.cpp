@@ -381,7 +381,8 @@ const layout_record* layout_coordinator::record_in_force(const topic_name& name)
 void layout_coordinator::refresh(const topic_name& name) {
   auto* const self = state_.get();
   const auto* config = self->broker.find_topic(name);
-  if (config == nullptr || !config->writable()) self->keys->search().forget(name);
+  if (config == nullptr || !config->writable())
+    self->keys->search().forget(name, config == nullptr);
   const auto known = self->topics.find(name);
   // A first layout is not stored before the other brokers have responded.
   if (config != nullptr
@@ -429,6 +430,10 @@ caf::error layout_coordinator::place(local_send& batch) {
 }
 
 caf::error layout_coordinator::check_peers(local_send& batch) {
+  if (batch.only_finds) {
+    state_->keys->search().yield_to(batch);
+    return {};
+  }
   if (batch.peers == local_send::peer_check::done || !state_->keys->is_needed(batch)) return {};
   batch.peers = local_send::peer_check::needed;
   return make_layout_error("topic " + batch.topic.value + " needs its other brokers for this send");

@@ -20,7 +20,10 @@ void note_possible_copy(outgoing& send, const message_queue& queue) {
 
 void send_batcher::succeeded(std::uint64_t number, const send_receipt& receipt) {
   auto landed = land(number);
-  if (!landed) return silent_.take(number, receipt, last_look_);
+  if (!landed) {
+    silent_.take(number, receipt, last_look_);
+    return wake_by(last_look_); // sends may leave now
+  }
   heard_from(*landed->to->broker);
   found_master(*landed->to->broker);
   landed->to->broker->depth =

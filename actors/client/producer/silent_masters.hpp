@@ -11,7 +11,7 @@
 
 namespace cafmq {
 
-/// Which masters that do not respond to a producer do not respond to other brokers either, by
+/// Which masters that do not respond to a producer do not respond to the name server either, by
 /// `master_probe`. Only such a master counts as gone while the route still shows it.
 class silent_masters {
 public:

@@ -208,6 +208,7 @@ public:
   earlier_send run(const std::vector<record_view>& drafts) && {
     for (const auto& sent : drafts) {
       auto& one = result_.messages.emplace_back();
+      one.is_searched = batch_.only_finds;
       if (const auto attempt = attempts_.find_next(sent))
         note(one, attempt->record, repeat_kind::retry);
       else if (checks_keys(batch_) && !deduplication_key_in(sent.properties).empty())
@@ -240,7 +241,7 @@ private:
         unique_key_of(holder.record) == unique_key_of(sent)
         && (batch_.sender_code != 0 || holder.record.born_timestamp == sent.born_timestamp);
       note(one, holder.record, is_own ? repeat_kind::retry : repeat_kind::same_key);
-      one.is_stored_again = sent.topic == half_topic && !batch_.only_finds;
+      one.is_stored_again = sent.topic == half_topic;
       return;
     }
     if (!holders.empty()) return refuse_other_body(sent, holders.front().record);
@@ -248,10 +249,13 @@ private:
     for (const auto& half : find_open_halves(contents_, query)) {
       if (!has_same_body(half.record, sent))
         refuse_other_body(sent, half.record);
-      else if (batch_.only_finds) // its commit would not find a copy on another broker
-        result_.conflict = make_error(errc::service_not_available,
-                                      "transaction " + std::string{unique_key_of(half.record)}
-                                        + " has this deduplication key, and is open; try again");
+      else if (batch_.only_finds && sent.topic == half_topic)
+        one.is_stored_again = true;
+      else if (batch_.only_finds) // that commit would not find a copy on another broker
+        one.first = failed_message(make_error(
+          errc::system_busy, "transaction " + std::string{unique_key_of(half.record)}
+                               + " has the same deduplication key, and is open; send the message "
+                                 "again when it has ended"));
       result_.may_conflict_end = static_cast<bool>(result_.conflict);
     }
   }
@@ -340,9 +344,10 @@ earlier_send find_earlier_send(const store_contents& contents, const local_send&
   });
   if (!is_valid || std::cmp_not_equal(drafts.size(), batch.count)) return {}; // it is refused
   auto result = batch_search{contents, batch, now}.run(drafts);
-  if (std::ranges::all_of(result.messages,
-                          [](const auto& one) { return one.first.repeat == repeat_kind::none; }))
-    result.messages.clear();
+  const auto is_new = [](const earlier_send::message& one) {
+    return one.first.repeat == repeat_kind::none && one.first.problem == 0 && !one.is_stored_again;
+  };
+  if (std::ranges::all_of(result.messages, is_new)) result.messages.clear();
   return result;
 }
 

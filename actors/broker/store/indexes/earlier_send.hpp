@@ -26,8 +26,13 @@ struct earlier_send {
     /// A half message with a key that is held. It is stored all the same, because its sender will
     /// decide it, and a commit then finds the key.
     bool is_stored_again = false;
+    /// The batch `only_finds`. It stores only half messages whose keys are here, because their
+    /// commits would not find those on another broker. `first` can have a problem.
+    bool is_searched = false;
 
-    bool is_to_be_stored() const { return first.repeat == repeat_kind::none || is_stored_again; }
+    bool is_to_be_stored() const {
+      return is_stored_again || (first.repeat == repeat_kind::none && !is_searched);
+    }
   };
 
   std::vector<message> messages; ///< one for each draft; empty: all are new

@@ -95,7 +95,7 @@ caf::result<send_receipt> log_appender::take_repeat(const local_send& batch,
   }
   const auto rest = new_part_of(batch, earlier);
   std::vector<stored_message> added(static_cast<std::size_t>(rest.count));
-  if (rest.count == 0 || batch.only_finds)
+  if (rest.count == 0)
     return confirm(batch, receipt_of({}, merge_messages(earlier, added)), earlier.end);
   const auto receipt = append_new(rest);
   if (receipt)
@@ -103,7 +103,7 @@ caf::result<send_receipt> log_appender::take_repeat(const local_send& batch,
   const auto is_stored = [](const auto& one) { return !one.is_to_be_stored() && !one.twin; };
   // Its sender splits an invalid batch, and a broker repeats a whole one.
   if (batch.was_accepted || code_of(receipt.error()) == errc::message_illegal
-      || std::ranges::none_of(earlier.messages, is_stored))
+      || (!batch.only_finds && std::ranges::none_of(earlier.messages, is_stored)))
     return receipt.error();
   std::ranges::fill(added, failed_message(receipt.error()));
   return confirm(batch, receipt_of({}, merge_messages(earlier, added)), earlier.end);

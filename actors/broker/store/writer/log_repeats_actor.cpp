@@ -42,7 +42,8 @@ std::optional<local_send> log_repeats::report(const local_send& batch,
   for_each_record(batch.drafts.span(), [&](const record_view& sent) {
     const auto& one = *next++;
     const bool is_retry = one.first.repeat == repeat_kind::retry;
-    if (one.is_to_be_stored() || (is_retry && is_internal)) return;
+    if (one.first.repeat == repeat_kind::none || one.is_stored_again || (is_retry && is_internal))
+      return;
     append_repeat_note(drafts, sent, one.first);
     ++notes.count;
     if (!log_.parts.counters) return;

@@ -9,6 +9,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/handles/groups.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/topic.hpp"
 #include "support/deterministic_system.hpp"
 #include "support/fake_broker.hpp"
@@ -137,8 +138,9 @@ TEST_CASE_FIXTURE(fixture,
   system.advance(100ms);
   REQUIRE(sent.succeeded());
   CHECK(sent.get()->queue.broker.value == "broker-b");
-  REQUIRE(b->batches.size() == 1);
-  CHECK(key_of(b->batches[0]) == key_of(a->batches[0]));
+  REQUIRE(b->batches.size() == 2);
+  CHECK(is_master_probe(b->batches[0]));
+  CHECK(key_of(b->batches[1]) == key_of(a->batches[0]));
 }
 
 TEST_CASE_FIXTURE(fixture, "D12: a refused send is tried on the other broker, then fails with the "

@@ -157,7 +157,7 @@ TEST_CASE_FIXTURE(fixture, "send_batcher: what is under way to a frozen broker g
   sends.expire(now += 50ms);
   const auto probe = next_batch();
   REQUIRE(is_master_probe(probe.request));
-  SUBCASE("the other broker does not reach it") { sends.succeeded(probe.number, {}); }
+  SUBCASE("the name server misses it, too") { sends.succeeded(probe.number, {}); }
   SUBCASE("the other broker is Apache's") {
     sends.failed(probe.number, make_error(errc::system_error), now);
   }

@@ -1,4 +1,5 @@
 #include "batching_fixture.hpp"
+#include "messages/master_probe.hpp"
 #include "messages/topic.hpp"
 
 namespace send_batcher_endings_test {
@@ -78,6 +79,10 @@ TEST_CASE_FIXTURE(fixture,
   CHECK(at_b.request.count == 2);
   sends.succeeded(at_b.number, {});
   now += return_wait;
+  sends.expire(now);
+  const auto probe = next_batch();
+  REQUIRE(is_master_probe(probe.request));
+  sends.succeeded(probe.number, {}); // the name server misses it, too
   sends.expire(now);
   auto moved = next_batch();
   CHECK(moved.broker == link("b"));

@@ -1,4 +1,5 @@
 #include "batching_fixture.hpp"
+#include "messages/master_probe.hpp"
 
 namespace send_batcher_masters_test {
 
@@ -100,6 +101,11 @@ TEST_CASE_FIXTURE(masters_fixture,
   pass(return_wait - 1ms);
   CHECK(sends.take_batches().empty()); // perhaps only the connection was lost
   pass(1ms);
+  const auto probe = next_batch();
+  REQUIRE(is_master_probe(probe.request));
+  sends.succeeded(probe.number, {}); // the name server misses it, too
+  REQUIRE(sends.next_wake() <= now);
+  sends.wake(now);
   auto moved = next_batch();
   CHECK(moved.broker == link(was_a ? "b" : "a"));
   CHECK(unique_key_in(moved) == unique_key_in(lost));

@@ -25,7 +25,7 @@ TEST_CASE("grpc scenarios: they survive their file, and have each kind of consum
     CHECK(kinds.contains(kind));
 }
 
-TEST_CASE("grpc scenarios: lost responses repeat a send and delay messages, in one history") {
+TEST_CASE("grpc scenarios: lost responses store no copy and delay messages, in one history") {
   const auto read = read_story(R"({
     "brokers": {"a": {}, "b": {}}, "topics": {"orders": {"type": "FIFO"}}, "proxies": true,
     "clients": {
@@ -39,7 +39,7 @@ TEST_CASE("grpc scenarios: lost responses repeat a send and delay messages, in o
   const auto played = play(read.what, *make_virtual_stage(1));
   REQUIRE(played);
   CHECK(played->kept_all());
-  CHECK(played->run.end.messages.size() == 21);
+  CHECK(played->run.end.messages.size() == 20);
   const auto is_late = [&](const std::string& name) {
     return std::ranges::any_of(played->run.events, [&](const event& one) {
       return one.who == name && one.what == happening::consumed && one.at > std::chrono::seconds{5};

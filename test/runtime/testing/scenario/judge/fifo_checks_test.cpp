@@ -93,13 +93,12 @@ TEST_CASE_FIXTURE(fifo_run, "fifo checks: a receipt without a queue counts") {
   CHECK(passes(nothing_acknowledged_is_lost));
 }
 
-TEST_CASE_FIXTURE(fifo_run, "fifo checks: each attempt of a gRPC producer may store one copy") {
+TEST_CASE_FIXTURE(fifo_run, "fifo checks: the attempts of a gRPC producer excuse no copy") {
   for (const auto what : {happening::sent, happening::in_doubt, happening::sent})
     add(2, what, "shop", shop(3));
   stored(3, 0);
-  stored(3, 1);
   CHECK(passes(each_message_is_stored_once));
-  stored(3, 2);
+  stored(3, 1);
   CHECK_FALSE(passes(each_message_is_stored_once));
 }
 

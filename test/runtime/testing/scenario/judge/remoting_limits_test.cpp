@@ -25,6 +25,7 @@ TEST_CASE("remoting limits: a broker crash excuses two copies of a send of Apach
     told.of.topics[0].deduplicates = std::chrono::hours{1};
   }
   SUBCASE("but not of a later send") {
+    told.befalls(1'500, deed::start, happening::started, "broker-a");
     told.goes_well(3'000, 3);
     told.stored(3, 4);
   }
