@@ -171,7 +171,10 @@ bool serve_calls_in(pointer self, std::string_view bytes, time_point now) {
 
 void take_input(pointer self, const client_input& input) {
   auto& session = self->state;
-  if (session.is_closed) return;
+  if (session.is_closed) { // it can still own a client of other connections
+    if (input.is_stopping) begin_stopping(self);
+    return;
+  }
   session.unsettled_bytes += input.frames.size();
   const auto now = self->clock().now();
   session.admission.note_input(now, input.backlog);
@@ -231,6 +234,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](output_due) { send_output(self); },
     [=](upkeep_due) { keep_up(self); },
     [=](const settings_due& due) { repeat_settings(self, due); },
+    [=](receives_due) { end_receives(self); },
     [=](relay_due) { self->state.relay->wake(); },
     [=](const topic_route_changed& notification) {
       self->state.relay->take_route(notification.route);

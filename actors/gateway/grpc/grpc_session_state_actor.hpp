@@ -25,7 +25,8 @@ namespace cafmq::gateway::grpc {
 
 // Reminders to itself.
 struct output_due {};
-struct upkeep_due {}; ///< renewals, routes and silent clients
+struct upkeep_due {};   ///< renewals, routes and silent clients
+struct receives_due {}; ///< a stop waits no longer for the brokers
 struct settings_due {
   stream_id telemetry = 0;
   std::chrono::milliseconds pause{}; ///< that it has waited
@@ -60,6 +61,7 @@ struct forwarder_closed {
 
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::output_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::upkeep_due)
+CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::receives_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::settings_due)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::forwarded_call)
 CAFMQ_LOCAL_MESSAGE(cafmq::gateway::grpc::forwarded_output)
@@ -73,11 +75,13 @@ using time_point = std::chrono::steady_clock::time_point;
 
 inline constexpr std::chrono::seconds upkeep_interval{5};
 
-using session_inbox = extended_handle<
-  client_session, void(output_due), void(upkeep_due), void(relay_due), void(topic_route_changed),
-  void(check_transactions), void(queue_assignment), void(member_replaced), void(commit_wanted),
-  void(take_reply), void(forwarded_call), void(forwarded_output), void(forwarded_cancel),
-  void(forwarded_half), void(forwarder_closed), void(settings_due), void(readiness_changed)>;
+using session_inbox =
+  extended_handle<client_session, void(output_due), void(upkeep_due), void(relay_due),
+                  void(topic_route_changed), void(check_transactions), void(queue_assignment),
+                  void(member_replaced), void(commit_wanted), void(take_reply),
+                  void(forwarded_call), void(forwarded_output), void(forwarded_cancel),
+                  void(forwarded_half), void(forwarder_closed), void(settings_due),
+                  void(receives_due), void(readiness_changed)>;
 
 struct session_state;
 using pointer = session_inbox::stateful_pointer<session_state>;
@@ -190,6 +194,7 @@ struct session_state {
   std::size_t unsettled_bytes = 0;             ///< of input, as the connection counts it
   bool is_output_due = false;
   bool is_stopping = false;
+  bool has_ended_pops = false;                   ///< the server stops, so no pop begins
   bool has_client_calls = false;                 ///< others than health checks
   std::optional<std::string> obstacle;           ///< of the name server; nullopt: not known yet
   std::set<stream_id> receives;                  ///< that are open

@@ -55,7 +55,7 @@ void report_health(pointer self) {
   std::erase_if(session.health_calls, [&](const auto& one) { return !is_open(self, one.first); });
 }
 
-/// Sends GOAWAY, and ends the calls that could wait for long. The others end by themselves.
+/// Sends GOAWAY, and ends the streams that would stay open.
 void wind_down(pointer self, const std::string& reason) {
   auto& session = self->state;
   session.is_stopping = true;
@@ -65,7 +65,6 @@ void wind_down(pointer self, const std::string& reason) {
     finish(self, known.telemetry, call_status::unavailable, reason);
   for (const auto& [stream, one] : std::map{session.outgoing})
     if (one.is_telemetry) finish(self, stream, call_status::unavailable, reason);
-  end_receives(self);
   send_soon(self);
 }
 
@@ -92,7 +91,37 @@ void take_health_call(pointer self, const call_event& event) {
   report_health(self);
 }
 
-void begin_stopping(pointer self) { wind_down(self, "the server is stopping"); }
+/// A client closes its connection when its receives have ended, and the server may then exit. A
+/// message that a pop had taken meanwhile would reach nobody, and stay invisible. So a receive ends
+/// with the response to its pop.
+void begin_stopping(pointer self) {
+  constexpr std::chrono::milliseconds last_pops_wait{500};
+  auto& session = self->state;
+  if (!session.is_closed) wind_down(self, "the server is stopping");
+  if (std::exchange(session.has_ended_pops, true) || session.receives.empty()) return;
+  self->delayed_anon_send(self, last_pops_wait, receives_due{});
+  // An owner without a connection does not hear of the stop otherwise.
+  for (const auto& [stream, one] : session.outgoing)
+    if (session.receives.contains(stream)) self->send(one.owner, client_input{{}, {}, true});
+  for (const auto& [key, known] : session.members) {
+    if (key.is_producer()) continue;
+    std::vector<topic_name> topics;
+    topics.reserve(known.topics.size());
+    for (const auto& one : known.topics)
+      topics.push_back(one.first);
+    const auto step = [without_topic = reclaim_popped{key.group, key.client, {}}](
+                        const relay_attempt& attempt, const on_error& ended) {
+      attempt.port().request(
+        attempt.who(), without_topic,
+        [=](const popped_settled&) {
+          if (attempt.succeed()) ended({});
+        },
+        attempt);
+    };
+    at_all_brokers(self, own_call(self, key, known), replica_use::reader, topics, step,
+                   [](const caf::error&) {});
+  }
+}
 
 void take_readiness(pointer self, const readiness_changed& notification) {
   auto& session = self->state;
@@ -107,6 +136,7 @@ void release_client(pointer self) {
   auto& session = self->state;
   const auto reason = *session.obstacle;
   wind_down(self, reason);
+  end_receives(self);
   // They will settle at another proxy. If they came back, a renewal could hide a message for hours.
   for (auto& [key, known] : session.members) {
     known.renewals.clear();

@@ -178,7 +178,10 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
 /// consumers.
 void pop_retries_first(pointer self, const member_key& key, const relay_attempt& attempt,
                        const pop_messages& wanted, const on_reply<popped_messages>& done) {
-  const auto pop_topic = [=] { attempt.port().request(attempt.who(), wanted, done, attempt); };
+  const auto pop_topic = [=] {
+    if (self->state.has_ended_pops) return done({});
+    attempt.port().request(attempt.who(), wanted, done, attempt);
+  };
   auto& due = self->state.members.at(key).retries_due[attempt.queue().broker];
   const auto now = self->clock().now();
   if (now < due || is_retry_topic(wanted.topic) || is_dead_letter_topic(wanted.topic))
@@ -249,8 +252,10 @@ std::optional<reclaim_popped> needed_reclaim(member& who, const receive& wanted,
 
 void try_pop(pointer self, const std::shared_ptr<receive>& wanted, const relay_attempt& attempt) {
   const auto known = self->state.members.find(wanted->key());
-  if (known == self->state.members.end() || !is_open(self, wanted->to.stream))
-    return deliver(self, *wanted, attempt, {}); // the client has gone meanwhile
+  if (known == self->state.members.end() || !is_open(self, wanted->to.stream)
+      || self->state.has_ended_pops)
+    return deliver(self, *wanted, attempt,
+                   {}); // the client has gone meanwhile, or the server stops
   auto& mine = known->second;
   const auto& broker = attempt.queue().broker;
   if (const auto why = attempt.port().authorize(attempt.who(), wanted->pop)) return attempt(why);
