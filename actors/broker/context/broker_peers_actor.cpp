@@ -122,8 +122,15 @@ void broker_peers::find_masters(
     make_request(broker_.actor(), server, peer_request_limit, get_name_server_status{})
       .then(list, fail);
   };
-  make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
-    .then(take, fail);
+  make_request(broker_.actor(), server, peer_request_limit, get_cluster_info{})
+    .then(
+      [=, this](const cluster_info& cluster) {
+        if (cluster.awaits_missing)
+          return fail(make_error(errc::service_not_available, "the name server is starting"));
+        make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
+          .then(take, fail);
+      },
+      fail);
 }
 
 void broker_peers::find_missing(

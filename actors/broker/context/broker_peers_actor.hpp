@@ -32,7 +32,8 @@ public:
   /// Asks a name server for the brokers of the topic, and for all addresses.
   void look_up(const topic_name& topic,
                const std::function<void(caf::expected<std::set<broker_name>>)>& then);
-  /// Those of the topic that have a master which responds to the name server.
+  /// Those of the topic that have a master which responds to the name server. It fails while that
+  /// is starting.
   void find_masters(const topic_name& topic,
                     const std::function<void(caf::expected<std::set<broker_name>>)>& then);
   /// Those of the topic that the name server expects back. Call it after `look_up`.
