@@ -77,7 +77,8 @@ def test_the_window_is_set_shown_and_removed(node: SingleNode) -> None:
     node.cafmq("topic update payments --perm rw")
     assert windows() == (90, ["90s"])
     for wrong in ("0", "0s", "73h", "4d", "1.5h", "soon", "-1", "24"):
-        assert "--deduplicate is a time from 1s to 72h with its unit" in node.run(f"topic update payments --deduplicate={wrong}", code=2).stderr
+        refusal = node.run(f"topic update payments --deduplicate={wrong}", code=2).stderr
+        assert "--deduplicate is a time from 1s to 72h with its unit" in refusal
     node.cafmq("topic update payments --deduplicate none")
     assert windows() == (0, ["none"])
     assert not pay(node)[0]["repeat"] and stored(node) == 2
@@ -104,7 +105,8 @@ def test_different_windows_are_reported_with_their_remedy(two_brokers: Cluster, 
     assert two_brokers.cafmq("topic show payments").endswith(
         f"deduplication window on broker-a: 1h\ndeduplication window on broker-b: {window}\n"
         f"the windows differ, so repeats can be stored; run cafmq {remedy}\n")
-    warning = f"cafmq: repeats can be stored, because topic payments has no deduplication window on broker-b; to change that: cafmq {remedy}\n"
+    warning = ("cafmq: repeats can be stored, because topic payments has no deduplication window on broker-b; "
+               f"to change that: cafmq {remedy}\n")
     assert two_brokers.run("produce payments --dedup-key order", text=LINES).stderr == (warning if window == "none" else "")
     wait_for(lambda: len(findings()) == 2, "both brokers report the difference")
     assert findings()[0].endswith(f"topic payments has different deduplication windows (1h here, {window} on broker broker-b), "
