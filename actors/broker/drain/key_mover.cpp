@@ -17,8 +17,7 @@ namespace cafmq {
 key_mover::key_mover(std::shared_ptr<const store_view> store, std::shared_ptr<const held_keys> keys,
                      const broker_config& config)
     : store_(std::move(store)), keys_(std::move(keys)), broker_{config.broker_name},
-      step_bytes_(
-        std::min<std::int64_t>(config.store.mapped_file_size_commit_log / 8, 1024 * 1024)) {}
+      step_bytes_(std::min<std::int64_t>(config.store.mapped_file_size_commit_log / 8, 1 << 20)) {}
 
 log_position key_mover::first_unmoved() const {
   return std::max({next_, log_position{keys_->first_position}, store_->extent().begin});

@@ -149,8 +149,8 @@ void copy_search::list_masters(const topic_name& topic,
 
 void copy_search::ask_all(const search_ptr& one, std::set<broker_name> brokers) {
   if (brokers.empty() || planted(bug::skip_former_homes)) return finish(one);
-  one->open = brokers;
-  for (const auto& broker : brokers)
+  one->open = std::move(brokers);
+  for (const auto& broker : std::set{one->open}) // a response can come at once
     ask(one, broker);
 }
 

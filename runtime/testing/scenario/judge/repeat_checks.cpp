@@ -28,7 +28,14 @@ struct keyed_send {
 
   const std::string& name() const { return sent->message; }
   const sender_role& role() const { return std::get<sender_role>(client->does); }
-  const audit_entry* record() const { return taken != nullptr ? taken : lost; }
+  /// An attempt after the end of the window is stored, too, and takes the key again.
+  std::vector<const audit_entry*> holding_records() const {
+    if (taken == nullptr) return {lost};
+    auto records = audit;
+    std::erase_if(records,
+                  [](const auto* one) { return one->what != audit_entry::kind::key_taken; });
+    return records;
+  }
   const audit_entry* first(audit_entry::kind what) const {
     const auto found = std::ranges::find(audit, what, &audit_entry::what);
     return found == audit.end() ? nullptr : *found;
@@ -126,8 +133,9 @@ private:
   }
 
   /// Why `first` cannot have held the key for `repeat`; empty: it can.
-  std::string why_free(const keyed_send& first, const keyed_send& repeat) const {
-    const auto age = earliest(*repeat.sent) - first.record()->length;
+  std::string why_free(const keyed_send& first, const audit_entry& record,
+                       const keyed_send& repeat) const {
+    const auto age = earliest(*repeat.sent) - record.length;
     if (age >= window_of(of_, repeat.role().topic))
       return first.name() + " was stored " + length_text(age) + " before";
     const auto* recall = first.first(fact::recalled);
@@ -137,8 +145,9 @@ private:
   }
 
   /// A gRPC receipt has only an offset. That of a timer has the queue of its own topic.
-  static bool is_receipt_of(const event& receipt, const keyed_send& first, std::string_view topic) {
-    const auto& stored = first.record()->place;
+  static bool is_receipt_of(const event& receipt, const keyed_send& first,
+                            const audit_entry& record, std::string_view topic) {
+    const auto& stored = record.place;
     const auto& told = receipt.place;
     const auto* own = first.receipt;
     return told.offset == stored.offset && (told.broker.empty() || told.broker == stored.broker)
@@ -175,16 +184,17 @@ private:
     }
     std::string problem;
     const keyed_send* holder = nullptr;
-    for (const auto* first : others) {
-      if (first == &send || !is_stored_in_time(first->record())) continue;
-      auto why = why_free(*first, send);
-      if (why.empty() && !is_half && !is_receipt_of(receipt, *first, send.role().topic))
-        why = "its receipt is not that of " + first->name();
-      if (!why.empty())
-        problem = std::move(why);
-      else if (holder == nullptr || holder->taken == nullptr)
-        holder = first;
-    }
+    for (const auto* first : others)
+      for (const auto* record : first->holding_records()) {
+        if (first == &send || !is_stored_in_time(record)) continue;
+        auto why = why_free(*first, *record, send);
+        if (why.empty() && !is_half && !is_receipt_of(receipt, *first, *record, send.role().topic))
+          why = "its receipt is not that of " + first->name();
+        if (!why.empty())
+          problem = std::move(why);
+        else if (holder == nullptr || holder->taken == nullptr)
+          holder = first;
+      }
     // The ledger decides whether its own record could be lost.
     if (holder == nullptr && (problem.empty() || send.first(fact::destroyed) || send.lost)) return;
     if (holder == nullptr)

@@ -25,6 +25,7 @@ TEST_CASE("key_mover: the target gets each key that still counts, and no other")
   REQUIRE(source.store->remove_topic({"bills"}));
   source.now += 2'000;
   std::vector<send_receipt> receipts;
+  receipts.reserve(100);
   for (int i = 0; i < 100; ++i)
     receipts.push_back(source.send(test::keyed_batch({{std::to_string(i)}}, 1h)));
   int moved = 0;

@@ -378,6 +378,8 @@ TEST_CASE_FIXTURE(stage, "grpc_session: a stopping server finishes its calls, an
   CHECK(client.http.calls.at(check).status() == 0);
   CHECK(members() == 1);
   client.stop_server();
+  system.advance(1ms); // the broker ends the pop
+  client.exchange();
   CHECK(client.http.calls.at(waiting).is_closed);
   CHECK(client.received_by(waiting).empty());
   CHECK(client.http.calls.at(watch).messages() == std::vector{serving, not_serving});
