@@ -192,12 +192,21 @@ TEST_CASE_FIXTURE(live_stage,
   CHECK(bodies("a") == texts{"first"});
 }
 
-TEST_CASE_FIXTURE(live_stage, "D13: a broker says which other masters respond to it") {
+TEST_CASE_FIXTURE(live_stage, "D13: a broker says which masters respond to the name server") {
   must<topic_changed>(update_topic{topic_on("a")}, "b");
   system.advance(1s);
-  CHECK(must<send_receipt>(master_probe({"orders"}), "b").messages.at(0).broker.value == "a");
+  const auto masters = [&] {
+    std::string names;
+    for (const auto& one : must<send_receipt>(master_probe({"orders"}), "b").messages)
+      names += one.broker.value;
+    return names;
+  };
+  CHECK(masters() == "ab");
   freeze("a", true);
-  CHECK(must<send_receipt>(master_probe({"orders"}), "b").messages.empty());
+  system.advance(900ms);
+  CHECK(masters() == "ab");
+  system.advance(700ms);
+  CHECK(masters() == "b");
 }
 
 TEST_CASE_FIXTURE(live_stage,
