@@ -10,6 +10,7 @@
 #include "actors/rules/queue_layout.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/codec/repeat_records.hpp"
 #include "messages/errors.hpp"
 #include "messages/master_probe.hpp"
 
@@ -27,6 +28,11 @@ const queue_route* home_of(const layout_in_force& layout, const topic_name& topi
                            const record_view& draft) {
   const auto queue = queue_of_key(topic, *layout.queues, home_hash_of(draft.properties));
   return queue ? &*std::ranges::find(*layout.queues, queue->broker, &queue_route::broker) : nullptr;
+}
+
+/// An SDK's retry can outlast a short window, and a drain moves only keys.
+bool is_searched_by_id(const local_send& batch) {
+  return batch.sender_code != 0 && batch.key_layout == 0 && batch.key_window < retry_window;
 }
 
 } // namespace
@@ -57,9 +63,10 @@ bool key_router::has_former_homes(const layout_record& record) const {
 
 bool key_router::is_needed(const local_send& batch) {
   if (batch.producer_group.value == tools_group) return false; // it is resent where it was
-  if (batch.key_window.count() == 0)
-    return batch.sender_code != 0
-           && (search_.may_be_retry_from_elsewhere(batch) || search_.is_busy(batch.topic));
+  if (is_searched_by_id(batch)
+      && (search_.may_be_retry_from_elsewhere(batch) || search_.is_busy(batch.topic)))
+    return true;
+  if (batch.key_window.count() == 0) return false;
   const auto layout = ports_.layout(batch.topic);
   if (layout.record == nullptr) return static_cast<bool>(layout.problem);
   if (has_former_homes(*layout.record) || search_.is_busy(batch.topic)) return true;
@@ -89,11 +96,14 @@ void key_router::add(local_send batch, promise to) {
   send->result.messages.resize(drafts.size());
   part all{send, std::vector<std::size_t>(drafts.size())};
   std::iota(all.numbers.begin(), all.numbers.end(), 0);
-  if (send->batch.key_window.count() > 0) return route(all);
+  const bool has_keys = send->batch.key_window.count() > 0;
+  if (has_keys && !is_searched_by_id(send->batch)) return route(all);
   search_.find_retries(send->batch,
                        [=, this](const send_receipt& found, const caf::error& problem) {
                          const auto rest = take_found(all, found);
-                         problem && !rest.numbers.empty() ? fail(rest, problem) : store(rest);
+                         if (rest.numbers.empty()) return;
+                         if (problem) return fail(rest, problem);
+                         has_keys ? route(rest) : store(rest);
                        });
 }
 
