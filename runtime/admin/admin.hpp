@@ -257,9 +257,7 @@ public:
                                                     int count_max = 32);
 
 private:
-  template <class Reply, class Request>
-  friend result<Reply> ask_as_node(admin& cluster, const broker_info& broker,
-                                   const Request& request);
+  friend const cluster_questions& questions_of(const admin& cluster);
 
   std::unique_ptr<cluster_questions> cluster_;
 };

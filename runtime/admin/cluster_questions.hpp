@@ -183,6 +183,9 @@ private:
   std::shared_ptr<std::atomic<bool>> has_waited_in_vain_ = std::make_shared<std::atomic<bool>>();
 };
 
+/// For operations that are no part of the public API.
+inline const cluster_questions& questions_of(const admin& cluster) { return *cluster.cluster_; }
+
 /// Whether an operation for these brokers concerns this one.
 bool is_chosen(const broker_choice& where, const cluster_name& cluster, const broker_name& broker);
 
