@@ -1,9 +1,7 @@
 #include "runtime/admin/cluster_questions.hpp"
 
 #include <algorithm>
-#include <caf/others.hpp>
 #include <functional>
-#include <thread>
 #include <utility>
 
 #include "messages/duration_text.hpp"
@@ -15,10 +13,10 @@ namespace cafmq {
 namespace {
 
 /// For at most the usual time of a switchover.
-void await_switchover(const std::function<bool()>& is_over) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{2};
-  while (!is_over() && std::chrono::steady_clock::now() < end)
-    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+void await_switchover(admin_port& port, const std::function<bool()>& is_over) {
+  const auto end = port.now() + std::chrono::seconds{2};
+  while (!is_over() && port.now() < end)
+    port.sleep_for(std::chrono::milliseconds{20});
 }
 
 /// A master that hands over registers as a slave before its successor registers as the master.
@@ -35,17 +33,18 @@ bool may_be_switching(const cluster_info& info) {
 
 void refuse(errc code, std::string sentence) { throw refused{{code, std::move(sentence)}}; }
 
-void refuse(const caf::error& why) { refuse(code_of(why), sentence(why)); }
+void refuse(const caf::error& why) { throw refused{failure_of(why), reason_of(why)}; }
 
 void refuse(const broker_info& broker, const caf::error& why) {
   const auto who = "broker " + broker.name.value + " at " + broker.address;
   const auto text = sentence(why);
-  refuse(code_of(why), text.starts_with(who + " ") ? text : who + ": " + text);
+  throw refused{{code_of(why), text.starts_with(who + " ") ? text : who + ": " + text},
+                reason_of(why)};
 }
 
 cluster_questions::response cluster_questions::call_broker(const std::string& address,
                                                            const caf::message& request) const {
-  const auto link = ask<broker_link>(core_->routes(), connect_broker{address});
+  const auto link = ask<broker_link>(routes(), connect_broker{address});
   if (!link) return link.error();
   return call(link->handle, request);
 }
@@ -55,7 +54,7 @@ cluster_questions::or_from_successor(response first, const broker_info& master,
                                      const caf::message& request) const {
   if (first || master.id != 0 || code_of(first.error()) != errc::is_slave) return first;
   std::string successor;
-  await_switchover([&] {
+  await_switchover(*port_, [&] {
     const auto known = try_name_server<cluster_info>(get_cluster_info{});
     if (!known) return true;
     for (const auto& one : brokers_of(*known))
@@ -69,16 +68,16 @@ cluster_questions::or_from_successor(response first, const broker_info& master,
 
 cluster_info cluster_questions::info() const {
   // Longer than a name server's startup.
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{12};
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{100})) {
+  const auto end = now() + std::chrono::seconds{12};
+  for (;; sleep_for(std::chrono::milliseconds{100})) {
     auto known = ask_name_server<cluster_info>(get_cluster_info{});
-    if (!known.awaits_missing || std::chrono::steady_clock::now() >= end) return known;
+    if (!known.awaits_missing || now() >= end) return known;
   }
 }
 
 cluster_info cluster_questions::info_after_switchover() const {
   cluster_info known;
-  await_switchover([&] {
+  await_switchover(*port_, [&] {
     known = info();
     return !may_be_switching(known) || *has_waited_in_vain_;
   });
@@ -120,31 +119,20 @@ std::vector<unreachable_broker> absent_masters_in(const cluster_info& info,
 
 namespace {
 
-/// Requests whose timeouts run at the same time.
+/// A batch with the client's timeout.
 class open_calls {
 public:
-  explicit open_calls(client_core& core)
-      : self_(running_system(core)), limit_(core.config().mq_client_api_timeout + answer_grace) {}
+  explicit open_calls(admin_port& port)
+      : batch_(port.open_batch()), limit_(port.config().mq_client_api_timeout + answer_grace) {}
 
   template <class Handle>
-  caf::message_id send(const Handle& to, const caf::message& request) {
-    return self_->request(caf::actor_cast<caf::actor>(to), limit_, request).id();
+  std::size_t send(const Handle& to, const caf::message& request) {
+    return batch_->send(caf::actor_cast<caf::actor>(to), request, limit_);
   }
-
-  caf::expected<caf::message> receive(caf::message_id id) {
-    caf::expected<caf::message> result{make_error(errc::request_timeout, "the request timed out")};
-    caf::blocking_actor::accept_one_cond once;
-    self_->varargs_receive(
-      once, id, [&](caf::error& why) { result = std::move(why); },
-      caf::others >> [&](caf::message_view& reply) -> caf::result<caf::message> {
-        result = reply.move_content_to_message();
-        return caf::delegated<caf::message>{};
-      });
-    return result;
-  }
+  caf::expected<caf::message> receive(std::size_t number) { return batch_->receive(number); }
 
 private:
-  caf::scoped_actor self_;
+  std::unique_ptr<request_batch> batch_;
   std::chrono::milliseconds limit_;
 };
 
@@ -166,18 +154,18 @@ caf::actor_system& running_system(client_core& core) {
 
 cluster_questions::response cluster_questions::call_untyped(const caf::actor& to,
                                                             const caf::message& request) const {
-  open_calls calls{*core_};
+  open_calls calls{*port_};
   return calls.receive(calls.send(to, request));
 }
 
 cluster_questions::response cluster_questions::call_name_server(const caf::message& request) const {
-  auto first = call(core_->routes(), request);
-  const auto& addresses = core_->config().namesrv_addr;
+  auto first = call(routes(), request);
+  const auto& addresses = config().namesrv_addr;
   if (addresses.size() < 2 || !is_empty(first)) return first;
-  const auto own = ask<cluster_info>(core_->routes(), get_cluster_info{});
+  const auto own = ask<cluster_info>(routes(), get_cluster_info{});
   if (!own || !own->brokers.empty()) return first;
   for (const auto& address : addresses) {
-    const auto link = ask<name_server_link>(core_->connector(), connect_name_server{address});
+    const auto link = ask<name_server_link>(connector(), connect_name_server{address});
     if (!link) continue;
     const auto known = ask<cluster_info>(link->handle, get_cluster_info{});
     if (known && (!known->brokers.empty() || (own->missing.empty() && !known->missing.empty())))
@@ -189,10 +177,10 @@ cluster_questions::response cluster_questions::call_name_server(const caf::messa
 std::vector<cluster_questions::response>
 cluster_questions::call_all(const std::vector<broker_info>& brokers,
                             const caf::message& request) const {
-  open_calls calls{*core_};
-  std::vector<caf::expected<caf::message_id>> ids;
+  open_calls calls{*port_};
+  std::vector<caf::expected<std::size_t>> ids;
   for (const auto& broker : brokers)
-    ids.emplace_back(calls.send(core_->routes(), make_message(connect_broker{broker.address})));
+    ids.emplace_back(calls.send(routes(), make_message(connect_broker{broker.address})));
   for (auto& id : ids)
     if (auto link = reply_in<broker_link>(calls.receive(*id)); !link)
       id = std::move(link.error());
@@ -211,10 +199,10 @@ cluster_questions::call_many(const broker_info& broker,
                              const std::vector<caf::message>& requests) const {
   constexpr std::size_t open_max = 500;
   if (requests.empty()) return {};
-  const auto link = ask<broker_link>(core_->routes(), connect_broker{broker.address});
+  const auto link = ask<broker_link>(routes(), connect_broker{broker.address});
   if (!link) return std::vector<response>(requests.size(), link.error());
-  open_calls calls{*core_};
-  std::vector<caf::message_id> ids;
+  open_calls calls{*port_};
+  std::vector<std::size_t> ids;
   std::vector<response> answers;
   while (answers.size() < requests.size()) {
     while (ids.size() < std::min(requests.size(), answers.size() + open_max))

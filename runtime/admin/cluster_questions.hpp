@@ -4,7 +4,9 @@
 #include <atomic>
 #include <caf/expected.hpp>
 #include <caf/scoped_actor.hpp>
+#include <cassert>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +14,7 @@
 #include "actors/support/request_actor.hpp"
 #include "messages/errors.hpp"
 #include "runtime/admin/admin.hpp"
+#include "runtime/admin/admin_port.hpp"
 #include "runtime/client/client_core.hpp"
 
 namespace cafmq {
@@ -19,6 +22,7 @@ namespace cafmq {
 /// Ends an operation of `admin` from within, which makes a failure of it.
 struct refused {
   failure why;
+  error_reason reason{}; ///< of the error that caused it
 };
 
 [[noreturn]] void refuse(errc code, std::string sentence);
@@ -40,9 +44,57 @@ std::vector<unreachable_broker> absent_masters_in(const cluster_info& info,
 /// Each function throws `refused` where there is no answer.
 class cluster_questions {
 public:
-  explicit cluster_questions(std::shared_ptr<client_core> core) : core_(std::move(core)) {}
+  explicit cluster_questions(std::shared_ptr<client_core> core)
+      : core_(std::move(core)), port_(make_blocking_port(core_)) {}
+  /// For the simulator, which has no `core`.
+  explicit cluster_questions(std::shared_ptr<admin_port> port) : port_(std::move(port)) {}
 
-  client_core& core() const { return *core_; }
+  client_core& core() const {
+    assert(core_);
+    return *core_;
+  }
+
+  // A procedure that the simulator runs uses these, and no `core`, clock or thread of its own.
+  const client_config& config() const { return port_->config(); }
+  client_handle routes() const { return port_->routes(); }
+  connector_handle connector() const { return port_->connector(); }
+  admin_port::time_point now() const { return port_->now(); }
+  wall_time_ms wall_now() const { return port_->wall_now(); }
+  void sleep_for(std::chrono::milliseconds duration) const { port_->sleep_for(duration); }
+
+  /// Calls `work` for each item at once, so that those which wait cost their time together.
+  template <class Items, class Work>
+  auto in_parallel(const Items& items, Work work) const {
+    using outcome = decltype(work(items.front()));
+    std::vector<std::optional<outcome>> found(items.size());
+    port_->run_together(items.size(), [&](std::size_t i) { found[i].emplace(work(items[i])); });
+    std::vector<outcome> all;
+    all.reserve(found.size());
+    for (auto& one : found)
+      all.push_back(std::move(*one));
+    return all;
+  }
+
+  /// A request during which the caller does something else.
+  template <class Reply>
+  class pending_reply {
+  public:
+    explicit pending_reply(std::unique_ptr<request_batch> batch) : batch_(std::move(batch)) {}
+    bool is_ready() const { return batch_->has_response(); }
+    /// Waits for it. Call it once.
+    caf::expected<Reply> get() const { return reply_in<Reply>(batch_->receive(0)); }
+
+  private:
+    std::unique_ptr<request_batch> batch_;
+  };
+
+  template <class Reply, class Handle, class Request>
+  pending_reply<Reply> begin_request(const Handle& to, const Request& request,
+                                     std::chrono::milliseconds limit) const {
+    auto batch = port_->open_batch();
+    batch->send(caf::actor_cast<caf::actor>(to), make_message(request), limit);
+    return pending_reply<Reply>{std::move(batch)};
+  }
 
   template <class Reply, class Request>
   Reply ask_name_server(const Request& request) const {
@@ -179,6 +231,7 @@ private:
   }
 
   std::shared_ptr<client_core> core_;
+  std::shared_ptr<admin_port> port_;
   /// A lasting lack of a master delays only the first call.
   std::shared_ptr<std::atomic<bool>> has_waited_in_vain_ = std::make_shared<std::atomic<bool>>();
 };

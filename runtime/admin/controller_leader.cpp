@@ -1,7 +1,6 @@
 #include "runtime/admin/controller_leader.hpp"
 
 #include <chrono>
-#include <thread>
 #include <utility>
 
 namespace cafmq::administration {
@@ -13,7 +12,7 @@ leader_search ask_for_leader(const cluster_questions& cluster,
   leader_search found;
   for (const auto& address : addresses) {
     const auto link =
-      cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
+      cluster.ask<controller_link>(cluster.connector(), connect_controller{address});
     if (!link) continue;
     auto status = cluster.ask<controller_status>(link->handle, get_controller_status{});
     if (!status) continue;
@@ -28,11 +27,10 @@ leader_search ask_for_leader(const cluster_questions& cluster,
 
 leader_search find_leader(const cluster_questions& cluster,
                           const std::vector<std::string>& addresses) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{50})) {
+  const auto deadline = cluster.now() + std::chrono::seconds{5};
+  for (;; cluster.sleep_for(std::chrono::milliseconds{50})) {
     auto found = ask_for_leader(cluster, addresses);
-    if (found.leader || 2 * found.followers.size() <= addresses.size()
-        || std::chrono::steady_clock::now() >= deadline)
+    if (found.leader || 2 * found.followers.size() <= addresses.size() || cluster.now() >= deadline)
       return found;
   }
 }

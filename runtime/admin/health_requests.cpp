@@ -1,10 +1,8 @@
 #include "runtime/admin/health_requests.hpp"
 
 #include <caf/send.hpp>
-#include <future>
 
 #include "runtime/admin/node_endpoint.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -23,14 +21,12 @@ name_server_report report_of_name_server(const cluster_questions& cluster,
 
 name_server_report ask_name_server_at(const cluster_questions& cluster,
                                       const std::string& address) {
-  const visit here;
-  auto& core = cluster.core();
   const auto link = cluster.ask<name_server_link>(
-    core.connector(), connect_name_server{node_endpoint(cluster, address)});
+    cluster.connector(), connect_name_server{node_endpoint(cluster, address)});
   if (!link) return {address, failure_of(link.error())};
   auto result = report_of_name_server(cluster, address, *link);
   // Over the remoting protocol, the handle is an actor of this client with a connection of its own.
-  if (link->handle.node() == core.system().node())
+  if (!link->is_native || cluster.config().protocol != client_protocol::native)
     caf::anon_send_exit(link->handle, caf::exit_reason::user_shutdown);
   return result;
 }
@@ -38,14 +34,9 @@ name_server_report ask_name_server_at(const cluster_questions& cluster,
 } // namespace
 
 std::vector<name_server_report> name_servers(const cluster_questions& cluster) {
-  std::vector<std::future<name_server_report>> asked;
-  for (const auto& address : cluster.core().config().namesrv_addr)
-    asked.push_back(std::async(std::launch::async, ask_name_server_at, cluster, address));
-  std::vector<name_server_report> result;
-  result.reserve(asked.size());
-  for (auto& one : asked)
-    result.push_back(one.get());
-  return result;
+  return cluster.in_parallel(cluster.config().namesrv_addr, [&](const std::string& address) {
+    return ask_name_server_at(cluster, address);
+  });
 }
 
 std::vector<store_finding> findings_at(const cluster_questions& cluster,

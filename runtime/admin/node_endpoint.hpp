@@ -10,7 +10,7 @@ namespace cafmq {
 /// What to dial for the very node at `address`. A standby passes other remoting connections on to
 /// the active site.
 inline std::string node_endpoint(const cluster_questions& cluster, const std::string& address) {
-  const bool is_native = cluster.core().config().protocol == client_protocol::native;
+  const bool is_native = cluster.config().protocol == client_protocol::native;
   return is_native ? address : remote::direct_endpoint(address);
 }
 

@@ -6,7 +6,6 @@
 #include "actors/rules/drain_rules.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/cluster_changes.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -35,7 +34,7 @@ broker_name choose_target(const cluster_questions& cluster, const broker_info& d
 std::map<std::string, std::string> cluster_records(const cluster_questions& cluster,
                                                    const change_settings& wanted,
                                                    const changed_replicas& chosen) {
-  auto time = system_wall_clock()();
+  auto time = cluster.wall_now();
   if (cafmq::changes_in(wanted, time).empty()) return {};
   std::map<std::string, cluster_changes> known;
   for (const auto& one : chosen.replicas) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "messages/admin/promotion.hpp"
@@ -15,8 +14,6 @@
 namespace cafmq::administration {
 
 namespace {
-
-using std::chrono::steady_clock;
 
 /// The old master finishes what it has begun, the new one takes what it lacks, and the controllers
 /// agree.
@@ -70,7 +67,7 @@ public:
 
   /// Looks whether the former master still takes messages.
   void look_at_former() {
-    const auto asked_at = steady_clock::now();
+    const auto asked_at = cluster_.now();
     if (before_ && leads(cluster_, before_))
       led_until_ = asked_at;
     else
@@ -79,24 +76,24 @@ public:
 
   /// Waits until `successor` takes messages, and returns for how long nobody did.
   std::chrono::milliseconds await(const broker_handle& successor) const {
-    const auto deadline = steady_clock::now() + promotion_limit;
+    const auto deadline = cluster_.now() + promotion_limit;
     while (!leads(cluster_, successor)) {
-      if (steady_clock::now() > deadline)
+      if (cluster_.now() > deadline)
         refuse(errc::request_timeout, "the controllers have elected the new master, but it is not "
                                       "accepting messages yet; cafmq cluster show says why");
-      std::this_thread::sleep_for(look_interval);
+      cluster_.sleep_for(look_interval);
     }
-    return std::chrono::ceil<std::chrono::milliseconds>(steady_clock::now() - led_until_);
+    return std::chrono::ceil<std::chrono::milliseconds>(cluster_.now() - led_until_);
   }
 
 private:
   const cluster_questions& cluster_;
   broker_handle before_;
-  steady_clock::time_point led_until_ = steady_clock::now();
+  admin_port::time_point led_until_ = cluster_.now();
 };
 
 broker_handle link_to(const cluster_questions& cluster, const broker_info& broker) {
-  auto link = cluster.ask<broker_link>(cluster.core().routes(), connect_broker{broker.address});
+  auto link = cluster.ask<broker_link>(cluster.routes(), connect_broker{broker.address});
   if (!link) refuse(broker, link.error());
   return link->handle;
 }
@@ -117,15 +114,12 @@ broker_handle link_to(const cluster_questions& cluster, const broker_info& broke
 template <class Handle, class Request>
 reign change_master(const cluster_questions& cluster, const Handle& controller,
                     const Request& wanted, change_watch& watch) {
-  caf::expected<reign> answer{make_error(errc::request_timeout, "the request timed out")};
-  caf::scoped_actor self{running_system(cluster.core())};
-  auto question = self->request(controller, promotion_limit, wanted);
-  while (!self->has_next_message()) {
+  const auto pending = cluster.begin_request<reign>(controller, wanted, promotion_limit);
+  while (!pending.is_ready()) {
     watch.look_at_former();
-    std::this_thread::sleep_for(look_interval);
+    cluster.sleep_for(look_interval);
   }
-  question.receive([&](reign& now) { answer = std::move(now); },
-                   [&](caf::error& why) { answer = std::move(why); });
+  auto answer = pending.get();
   if (!answer) refuse_master_change(answer.error());
   return std::move(*answer);
 }
@@ -221,13 +215,13 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
       return one.status && one.status->leader == one.status->id;
     });
   };
-  const auto deadline = steady_clock::now() + promotion_limit;
+  const auto deadline = cluster.now() + promotion_limit;
   while (!std::ranges::is_permutation(controllers_of_brokers(cluster), wanted) || !is_led()) {
-    if (steady_clock::now() > deadline)
+    if (cluster.now() > deadline)
       refuse(errc::request_timeout,
              "the controllers have committed the change, but the new set has no leader yet, or a "
              "broker does not know it; see cafmq cluster show");
-    std::this_thread::sleep_for(between_looks);
+    cluster.sleep_for(between_looks);
   }
 }
 
@@ -235,7 +229,7 @@ void await_controllers(const cluster_questions& cluster, const std::vector<std::
 /// last state of a follower counts.
 replica_listing known_broker_names(const cluster_questions& cluster,
                                    const std::vector<std::string>& addresses) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
+  const auto deadline = cluster.now() + std::chrono::seconds{5};
   std::vector<std::string> followers;
   do {
     followers.clear();
@@ -245,8 +239,8 @@ replica_listing known_broker_names(const cluster_questions& cluster,
       if (code_of(listing.error()) == errc::is_slave) followers.push_back(address);
     }
     if (followers.empty()) return {};
-    std::this_thread::sleep_for(std::chrono::milliseconds{100});
-  } while (std::chrono::steady_clock::now() < deadline);
+    cluster.sleep_for(std::chrono::milliseconds{100});
+  } while (cluster.now() < deadline);
   replica_listing result;
   for (const auto& one : controllers(cluster, followers))
     if (one.status)
@@ -259,8 +253,7 @@ replica_listing known_broker_names(const cluster_questions& cluster,
 
 caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
                                            const std::string& leader) {
-  auto& core = cluster.core();
-  const auto link = cluster.ask<controller_link>(core.connector(), connect_controller{leader});
+  const auto link = cluster.ask<controller_link>(cluster.connector(), connect_controller{leader});
   if (!link) return link.error();
   return cluster.ask<replica_listing>(*link, list_replicas{});
 }
@@ -307,13 +300,13 @@ std::optional<std::string> forget_at_controllers(const cluster_questions& cluste
     return std::ranges::count(one.reigns, name, &reign::broker) > 0;
   };
   constexpr std::chrono::milliseconds forget_patience{3'000};
-  std::optional<steady_clock::time_point> deadline;
+  std::optional<admin_port::time_point> deadline;
   std::optional<std::string> in_doubt; // a leader that has been replaced may have committed it
-  for (;; std::this_thread::sleep_for(forget_patience / 10)) {
+  for (;; cluster.sleep_for(forget_patience / 10)) {
     const auto [leader, followers] = find_leader(cluster, addresses);
     if (std::ranges::any_of(followers, knows_name)) refuse_without_leader(addresses);
     if (!leader) return in_doubt;
-    if (!deadline) deadline = steady_clock::now() + forget_patience;
+    if (!deadline) deadline = cluster.now() + forget_patience;
     const auto address = forgettable(cluster, *leader, name, is_registered);
     if (address && !*address) return in_doubt;
     const auto controller = leader->handle;
@@ -325,7 +318,7 @@ std::optional<std::string> forget_at_controllers(const cluster_questions& cluste
     // invalid_parameter: for one lease, a new leader cannot tell whether a replica runs.
     const bool may_pass =
       code == errc::invalid_parameter || code == errc::is_slave || code == errc::broker_not_exist;
-    if (!may_pass || steady_clock::now() >= *deadline) refuse(last.error());
+    if (!may_pass || cluster.now() >= *deadline) refuse(last.error());
   }
 }
 
@@ -370,7 +363,7 @@ std::vector<controller_report> controllers(const cluster_questions& cluster,
   for (const auto& address : addresses) {
     auto status = [&]() -> caf::expected<controller_status> {
       const auto link =
-        cluster.ask<controller_link>(cluster.core().connector(), connect_controller{address});
+        cluster.ask<controller_link>(cluster.connector(), connect_controller{address});
       if (!link) return link.error();
       return cluster.ask<controller_status>(link->handle, get_controller_status{});
     }();

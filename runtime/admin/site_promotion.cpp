@@ -1,25 +1,20 @@
 #include "runtime/admin/site_promotion.hpp"
 
 #include <algorithm>
-#include <future>
 #include <iterator>
 #include <map>
 #include <optional>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "actors/rules/site_move.hpp"
 #include "runtime/admin/controller_leader.hpp"
 #include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/replication_questions.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
 namespace {
-
-using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds move_limit{20};
 /// Even a forced move loses nothing if the other site hands over. It waits so long for progress.
@@ -27,24 +22,7 @@ constexpr std::chrono::seconds handover_patience{4};
 constexpr std::chrono::seconds other_site_patience{1};
 constexpr std::chrono::seconds learner_patience{2};
 constexpr std::chrono::milliseconds poll_interval{50};
-
-/// Calls `work` for each at once, so that those which do not respond cost their time together.
-template <class Items, class Work>
-auto in_parallel(const Items& items, Work work) {
-  using outcome = decltype(work(items.front()));
-  std::vector<std::future<outcome>> started;
-  started.reserve(items.size());
-  for (const auto& one : items)
-    started.push_back(std::async(std::launch::async, [&] {
-      const visit here;
-      return work(one);
-    }));
-  std::vector<outcome> result;
-  result.reserve(items.size());
-  for (auto& one : started)
-    result.push_back(one.get());
-  return result;
-}
+constexpr std::chrono::milliseconds dial_poll_interval{2};
 
 bool has_state(const std::vector<broker_move>& plan, broker_move::state wanted) {
   return std::ranges::count(plan, wanted, &broker_move::is) > 0;
@@ -79,16 +57,25 @@ public:
   void find_name_server() {
     std::set<std::string> names;
     caf::error problem;
-    caf::scoped_actor self{running_system(cluster_.core())};
-    const auto& addresses = cluster_.core().config().namesrv_addr;
-    for (const auto& address : addresses)
-      self->send(cluster_.core().connector(),
-                 connect_name_server{node_endpoint(cluster_, address)});
-    for (auto left = addresses.size(); left > 0 && !(name_server_ && other_name_server_); --left)
-      self->receive([&](const name_server_link& link) { try_name_server(link, names); },
-                    [&](caf::error& why) { problem = std::move(why); },
-                    caf::after(name_server_ ? other_site_patience : move_limit) >>
-                      [&] { left = 1; });
+    std::vector<cluster_questions::pending_reply<name_server_link>> dialed;
+    for (const auto& address : cluster_.config().namesrv_addr)
+      dialed.push_back(cluster_.begin_request<name_server_link>(
+        cluster_.connector(), connect_name_server{node_endpoint(cluster_, address)}, move_limit));
+    for (auto heard = cluster_.now(); !dialed.empty() && !(name_server_ && other_name_server_);) {
+      const auto ready =
+        std::ranges::find_if(dialed, [](const auto& one) { return one.is_ready(); });
+      if (ready == dialed.end()) {
+        if (name_server_ && cluster_.now() - heard > other_site_patience) break;
+        cluster_.sleep_for(dial_poll_interval);
+        continue;
+      }
+      if (const auto link = ready->get())
+        try_name_server(*link, names);
+      else
+        problem = link.error();
+      dialed.erase(ready);
+      heard = cluster_.now();
+    }
     if (name_server_) return;
     if (names.empty() && problem) refuse(problem);
     std::string known;
@@ -126,10 +113,10 @@ public:
     if (!is_forced) await_new_reports();
     auto plan = plan_move(sites_, is_forced);
     // After a move, the new learners need a moment to find their master.
-    for (const auto end = steady_clock::now() + learner_patience;
-         !is_forced && steady_clock::now() < end && has_state(plan, broker_move::state::blocked);
+    for (const auto end = cluster_.now() + learner_patience;
+         !is_forced && cluster_.now() < end && has_state(plan, broker_move::state::blocked);
          plan = plan_move(sites_, false)) {
-      std::this_thread::sleep_for(poll_interval);
+      cluster_.sleep_for(poll_interval);
       look();
     }
     const auto movable =
@@ -179,11 +166,11 @@ public:
     for (const auto& one : plan_move(sites_, false))
       results_[one.broker].outcome.was_active = one.is == broker_move::state::done;
     if (is_forced) renew_choice();
-    auto progressed = steady_clock::now();
-    for (std::int64_t copied = 0;; std::this_thread::sleep_for(poll_interval), look()) {
+    auto progressed = cluster_.now();
+    for (std::int64_t copied = 0;; cluster_.sleep_for(poll_interval), look()) {
       if (const auto now = copied_of_handovers(); now > std::exchange(copied, now))
-        progressed = steady_clock::now();
-      const auto passed = steady_clock::now() - progressed;
+        progressed = cluster_.now();
+      const auto passed = cluster_.now() - progressed;
       const auto plan = next_plan(is_forced, passed > handover_patience);
       // While the other site elects a master, a planned move is blocked for a moment.
       const bool is_open = has_state(plan, broker_move::state::moving)
@@ -197,15 +184,15 @@ public:
 private:
   /// A learner that has just failed counts as running until its last report is old enough.
   void await_new_reports() {
-    const auto begin = steady_clock::now();
+    const auto begin = cluster_.now();
     for (std::chrono::milliseconds passed{0};
          std::ranges::any_of(sites_.own,
                              [&](const site_replica& one) {
                                return is_running(one) && one.silent_ms >= passed.count();
                              });
          look()) {
-      std::this_thread::sleep_for(poll_interval);
-      passed = std::chrono::duration_cast<std::chrono::milliseconds>(steady_clock::now() - begin);
+      cluster_.sleep_for(poll_interval);
+      passed = std::chrono::duration_cast<std::chrono::milliseconds>(cluster_.now() - begin);
     }
   }
 
@@ -293,12 +280,12 @@ private:
 
   std::vector<caf::expected<site_replica>>
   send_orders(const std::vector<broker_move::order>& orders) const {
-    return in_parallel(orders, [&](const broker_move::order& one) {
+    return cluster_.in_parallel(orders, [&](const broker_move::order& one) {
       auto response = ask_at<site_replica, broker_handle>(one.address, one.what);
-      for (const auto end = steady_clock::now() + learner_patience;
-           !response && code_of(response.error()) == errc::system_busy && steady_clock::now() < end;
+      for (const auto end = cluster_.now() + learner_patience;
+           !response && code_of(response.error()) == errc::system_busy && cluster_.now() < end;
            response = ask_at<site_replica, broker_handle>(one.address, one.what))
-        std::this_thread::sleep_for(poll_interval);
+        cluster_.sleep_for(poll_interval);
       return response;
     });
   }
@@ -339,9 +326,8 @@ private:
         return master_in(sites_.other, one.broker) != nullptr;
       });
     };
-    for (const auto end = steady_clock::now() + move_limit; !serves() && steady_clock::now() < end;
-         look())
-      std::this_thread::sleep_for(poll_interval);
+    for (const auto end = cluster_.now() + move_limit; !serves() && cluster_.now() < end; look())
+      cluster_.sleep_for(poll_interval);
     const auto stuck = std::ranges::find_if(
       plan, [](const broker_move& one) { return one.is != broker_move::state::done; });
     refuse(errc::service_not_available,
@@ -363,7 +349,7 @@ private:
 
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask_at(const std::string& address, const Request& request) const {
-    const auto link = cluster_.ask<broker_link>(cluster_.core().routes(),
+    const auto link = cluster_.ask<broker_link>(cluster_.routes(),
                                                 connect_broker{node_endpoint(cluster_, address)});
     if (!link) return link.error();
     return cluster_.ask<Reply>(link->handle, request);

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <functional>
 #include <optional>
-#include <thread>
 #include <utility>
 
 #include "actors/rules/name_rules.hpp"
@@ -19,7 +18,6 @@
 #include "messages/topic_retention.hpp"
 #include "messages/topic_size_limit.hpp"
 #include "runtime/admin/unread_queues.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -53,12 +51,12 @@ bool shows(const topic_route& route, const broker_name& broker, const topic_conf
 /// Waits until the name server shows what the brokers were told, so that who asks next sees it.
 bool await_route(const cluster_questions& cluster, const topic_name& topic,
                  const std::function<bool(const topic_route&)>& is_there) {
-  const auto deadline = std::chrono::steady_clock::now() + route_limit;
-  while (std::chrono::steady_clock::now() < deadline) {
+  const auto deadline = cluster.now() + route_limit;
+  while (cluster.now() < deadline) {
     auto shown = cluster.try_name_server<topic_route>(get_topic_route{topic});
     if (!shown && code_of(shown.error()) != errc::topic_not_exist) refuse(shown.error());
     if (is_there(shown ? *shown : topic_route{})) return true; // no route is an empty one
-    std::this_thread::sleep_for(route_poll_interval);
+    cluster.sleep_for(route_poll_interval);
   }
   return false;
 }
@@ -324,7 +322,7 @@ changed_topic update_topic(const cluster_questions& cluster, const topic_name& t
   changed_topic changed;
   std::vector<shrinking_broker> shrinking;
   std::vector<std::pair<broker_info, topic_config>> found;
-  auto time = system_wall_clock()();
+  auto time = cluster.wall_now();
   for (const auto& broker : cluster.masters(where))
     if (const auto known = config_on(cluster, broker, topic)) {
       found.emplace_back(broker, *known);

@@ -10,7 +10,6 @@
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/tier_settings.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq::administration {
 
@@ -54,7 +53,7 @@ wall_time_ms time_limit_of(const cluster_questions& cluster, const broker_info& 
     if (!has_retention_in(settings) && !query.includes_read) return 0;
     age = default_retention_in(settings);
   }
-  return system_wall_clock()() - age.count();
+  return cluster.wall_now() - age.count();
 }
 
 /// `one` counts up to the end of the queue. Returns how many of these were stored before `limit`.

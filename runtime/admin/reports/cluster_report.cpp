@@ -9,11 +9,13 @@
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/site_move.hpp"
 #include "messages/duration_text.hpp"
+#include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/cluster_questions.hpp"
+#include "runtime/admin/health_requests.hpp"
+#include "runtime/admin/replication_questions.hpp"
 #include "runtime/admin/reports/site_report.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
-#include "runtime/system/actor_system.hpp"
 
 namespace cafmq {
 
@@ -205,45 +207,51 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
 } // namespace
 
 result<cluster_report> look_at(admin& cluster) {
+  return result_of([&] { return report_of_cluster(questions_of(cluster)); });
+}
+
+cluster_report report_of_cluster(const cluster_questions& cluster) {
   cluster_report report;
-  if (const auto any = cluster.brokers(); !any) return any.error();
-  auto servers = cluster.name_servers();
-  if (!servers) return servers.error();
-  report.name_servers = *std::move(servers);
+  cluster.info(); // it waits for a name server that has just started
+  report.name_servers = administration::name_servers(cluster);
   std::vector<site_listing> listings;
   listings.reserve(report.name_servers.size());
   for (const auto& one : report.name_servers)
     listings.push_back(one.site);
   report.sites = merged(listings);
   const auto* known = best_informed(report.name_servers);
-  if (known == nullptr) return failure{errc::no_name_server, "no name server responds"};
+  if (known == nullptr) refuse(errc::no_name_server, "no name server responds");
   const auto brokers = brokers_of(*known);
   report.missing = known->missing;
-  report.asked = system_wall_clock()();
-  auto answers = cluster.statuses(brokers);
-  report.answered = system_wall_clock()();
+  report.asked = cluster.wall_now();
+  auto answers = cluster.ask_all<broker_status>(brokers, get_broker_status{});
+  report.answered = cluster.wall_now();
   std::set<std::string> controllers;
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (answers[i])
-      controllers.insert(answers[i]->controllers.begin(), answers[i]->controllers.end());
-    report.brokers.push_back({brokers[i], std::move(answers[i])});
+    if (!answers[i]) {
+      report.brokers.push_back({brokers[i], failure_of(answers[i].error())});
+      continue;
+    }
+    controllers.insert(answers[i]->controllers.begin(), answers[i]->controllers.end());
+    report.brokers.push_back({brokers[i], std::move(*answers[i])});
   }
   for (auto& one : report.brokers) {
     if (!one.status) continue;
-    if (auto found = cluster.findings(one.broker))
-      report.findings[one.broker.address] = *std::move(found);
-    if (auto found = cluster.settings(one.broker))
-      report.settings[one.broker.address] = *std::move(found);
-    else if (found.error().code == errc::request_timeout)
-      one.status = found.error();
+    if (auto found = cluster.try_broker<store_findings>(one.broker, get_store_findings{}))
+      report.findings[one.broker.address] = std::move(found->findings);
+    try {
+      auto found = cluster.ask_broker<broker_settings>(one.broker, get_settings{});
+      report.settings[one.broker.address] = std::move(found);
+    } catch (const refused& end) {
+      if (end.why.code == errc::request_timeout) one.status = end.why;
+    }
   }
-  if (controllers.empty()) return report;
-  auto asked = cluster.controllers({controllers.begin(), controllers.end()});
-  if (!asked) return asked.error();
-  report.controllers = *std::move(asked);
+  report.controllers =
+    administration::controllers(cluster, {controllers.begin(), controllers.end()});
   for (const auto& [address, status] : report.controllers)
     if (status && status->leader == status->id)
-      if (auto recorded = cluster.replicas(address)) report.replicas = *std::move(recorded);
+      if (auto recorded = administration::replicas_at(cluster, address))
+        report.replicas = std::move(recorded->brokers);
   return report;
 }
 

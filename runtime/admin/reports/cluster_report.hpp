@@ -51,6 +51,8 @@ struct stopped_replica {
 
 /// Asks all that belong to it. Fails when no name server answers.
 result<cluster_report> look_at(admin& cluster);
+/// The same, but it throws `refused`.
+cluster_report report_of_cluster(const cluster_questions& cluster);
 
 std::vector<name_server_view> name_servers_of(const cluster_report& report);
 /// Without those that a running master still reports.
