@@ -1,0 +1,85 @@
+#include "runtime/admin/changes/plan_parts.hpp"
+
+#include <algorithm>
+#include <cassert>
+
+#include "runtime/format/table.hpp"
+#include "runtime/system/actor_system.hpp"
+
+namespace cafmq {
+
+void add_step(change_plan& plan, plan_step step) {
+  if (step.before != step.after) plan.steps.push_back(std::move(step));
+}
+
+plan_loss unread_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate) {
+  plan_loss loss{.kind = "unread", .text = "unread messages " + fate};
+  if (!unread) {
+    loss.detail = "they cannot be counted: " + unread.message();
+    return loss;
+  }
+  std::map<message_queue, std::int64_t> queues; // the groups of a queue share its messages
+  for (const auto& one : *unread) {
+    queues[one.queue] = std::max(queues[one.queue], one.count);
+    if (!one.group.value.empty()) loss.groups[one.group.value] += one.count;
+  }
+  std::int64_t total = 0;
+  for (const auto& [queue, count] : queues)
+    total += count;
+  loss.count = total;
+  return loss;
+}
+
+void add_expiry(change_plan& plan, admin& cluster, unread_query query, const std::string& fate) {
+  assert(query.older_than);
+  plan.losses.push_back(unread_loss(cluster.unread(query), fate));
+  query.includes_read = true;
+  auto stored = unread_loss(cluster.unread(query), fate);
+  stored.kind = "stored";
+  stored.text = "stored messages, read or unread, " + fate;
+  const std::chrono::milliseconds age = query.older_than.value_or(std::chrono::seconds{0});
+  if (stored.count && age.count() > 0)
+    stored.detail = "the history before " + readable_time(system_wall_clock()() - age.count());
+  plan.losses.push_back(std::move(stored));
+}
+
+void add_absent(change_plan& plan, const std::vector<unreachable_broker>& brokers,
+                const std::string& consequence) {
+  for (const auto& one : brokers)
+    plan.warnings.push_back("broker " + one.broker.value + " is not available; " + consequence);
+}
+
+void add_absent(change_result& outcome, const std::vector<unreachable_broker>& brokers,
+                const std::string& consequence) {
+  std::set<broker_name> named;
+  for (const auto& one : brokers) {
+    outcome.brokers.push_back(
+      {one.broker.value, change_state::not_done, one.problem + "; " + consequence});
+    if (one.missing_ms && named.insert(one.broker).second)
+      outcome.notes.push_back("if it will not return, run cafmq cluster forget "
+                              + one.broker.value);
+  }
+}
+
+std::vector<unreachable_broker> absent_with_topic(admin& cluster, const topic_name& topic,
+                                                  const broker_choice& where) {
+  auto absent = value_or_refuse(cluster.absent_masters(where));
+  if (absent.empty()) return absent;
+  const auto topics = value_or_refuse(cluster.topic_summaries(topic.value, true));
+  const auto running = value_or_refuse(cluster.brokers());
+  std::erase_if(absent, [&](const unreachable_broker& one) {
+    // After their restart, the name servers know no topic of a missing broker, not even the one
+    // with the broker's name.
+    if (std::ranges::count(running, one.broker, &broker_info::name) == 0
+        && (!one.missing_ms
+            || value_or_refuse(cluster.topic_summaries(one.broker.value, true)).empty()))
+      return false;
+    const auto is_among = [&](const auto& parts) {
+      return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;
+    };
+    return topics.empty() || !(is_among(topics.front().missing) || is_among(topics.front().queues));
+  });
+  return absent;
+}
+
+} // namespace cafmq

@@ -1,0 +1,38 @@
+// The plan of a change, as the node has made it.
+
+import {h} from './draw.js';
+
+const valueOf = (text) => text || '–';
+
+const stepRow = ({broker, subject, field, before, after}) =>
+  h(
+    'tr',
+    null,
+    [broker, field ? `${subject}: ${field}` : subject, before, after].map((text) => h('td', null, valueOf(text))),
+  );
+
+const stepTable = (steps) =>
+  h(
+    'div',
+    {class: 'steps', tabindex: '0', role: 'group', 'aria-label': 'What will change'},
+    h(
+      'table',
+      null,
+      h(
+        'thead',
+        null,
+        h(
+          'tr',
+          null,
+          ['Broker', 'What', 'Before', 'After'].map((title) => h('th', {scope: 'col'}, title)),
+        ),
+      ),
+      h('tbody', null, steps.map(stepRow)),
+    ),
+  );
+
+export const planView = ({steps, losses, warnings}) => [
+  losses.map(({text}) => h('p', {class: 'loss'}, h('strong', null, 'Loss: '), text)),
+  warnings.map((text) => h('p', {class: 'caution'}, h('strong', null, 'Warning: '), text)),
+  steps.length > 0 ? stepTable(steps) : h('p', {class: 'unchanged'}, 'There is nothing to change.'),
+];
