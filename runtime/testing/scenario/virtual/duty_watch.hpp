@@ -30,6 +30,10 @@ public:
                                     const send_receipt& receipt);
   /// A slave asks for more, and says what it has. Returns an event when that is more than before.
   std::optional<event> copies(const std::string& process, const copy_log& next);
+  /// The same for a learner, whose copy counts only when it has become the master.
+  void learns(const std::string& process, const copy_log& next) {
+    copied_[process] = next.from.value;
+  }
   /// Who has acknowledged the message at this place of a log, last; empty: unknown.
   std::string acknowledged_by(const std::string& broker, std::int64_t position) const;
   /// What it did is over.

@@ -70,6 +70,14 @@ std::vector<send_receipt> receipts_in(const caf::message& what) {
   return receipts;
 }
 
+std::optional<copy_log> learner_copy_in(const caf::message& what) {
+  if (!what.match_elements<learner_request>()) return std::nullopt;
+  const auto& request = what.get_as<learner_request>(0);
+  if (request.type != remoting::native_type<copy_log>) return std::nullopt;
+  const auto next = remoting::decode_native<copy_log>(request.body);
+  return next ? std::optional{*next} : std::nullopt;
+}
+
 broker_config simulated_broker() {
   broker_config config;
   config.store = simulation::small_store();
@@ -108,6 +116,7 @@ virtual_performance::virtual_performance(std::uint64_t seed)
              && std::holds_alternative<member_role>(client->second.role.does);
     };
     if (what.match_elements<copy_log>()) single_fault_.replicates(who);
+    if (const auto next = learner_copy_in(what)) duties_.learns(who, *next);
     if (what.match_elements<register_broker>())
       tell_if_new(duties_.registered(who, what.get_as<register_broker>(0)));
     else if (what.match_elements<copy_log>())
