@@ -41,8 +41,8 @@ constexpr const char* json = "application/json";
 constexpr const char* plain_text = "text/plain; charset=utf-8";
 constexpr const char* basic_challenge = R"(Basic realm="CafMQ", charset="UTF-8")";
 /// They start a process, or hold the bodies of messages.
-constexpr std::string_view costly_pages[] = {"run", "messages", "message", "dead-letters",
-                                             "topic-size"};
+constexpr std::string_view costly_pages[] = {"run",     "plan",         "apply",     "messages",
+                                             "message", "dead-letters", "topic-size"};
 constexpr std::chrono::seconds slot_patience{5};
 
 /// Always true: it was refused.
