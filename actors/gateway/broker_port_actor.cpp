@@ -128,7 +128,7 @@ void broker_port::read_or_update(const principal& who, const update_group& wante
                                  const on_reply<group_updated>& done,
                                  const on_error& failed) const {
   if (wanted.retry_times_max >= 0 || wanted.consume_enable >= 0 || wanted.consume_orderly >= 0
-      || !wanted.attributes.empty())
+      || !wanted.attributes.empty() || wanted.backoff)
     return request(who, wanted, done, failed);
   const auto read = [=, this](const group_description& found) {
     if (!found.summary.consumers) return request(who, wanted, done, failed);

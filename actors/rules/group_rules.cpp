@@ -128,6 +128,8 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
                                                const local_group_update& change) {
   auto problem = problem_in_attributes(change.attributes);
   if (problem.empty() && change.settings) problem = problem_in_settings(*change.settings);
+  if (problem.empty() && change.backoff)
+    problem = problem_in_settings({.retries = *change.backoff});
   if (!problem.empty())
     return make_error(errc::invalid_parameter,
                       "group " + change.group.value + " was not changed: " + problem);
@@ -140,6 +142,7 @@ caf::expected<group_settings> changed_settings(const group_settings& before,
   if (change.retry_times_max >= 0) result.retry_times_max = change.retry_times_max;
   if (change.consume_enable >= 0) result.consume_enable = change.consume_enable > 0;
   if (change.consume_orderly >= 0) result.consume_orderly = change.consume_orderly > 0;
+  if (change.backoff) result.retries = *change.backoff;
   for (const auto& [name, value] : change.attributes)
     if (value)
       result.attributes[name] = *value;

@@ -20,6 +20,7 @@ struct update_group {
 
   std::int32_t consume_orderly = -1; ///< likewise
   attribute_changes attributes{};
+  std::optional<retry_policy> backoff{}; ///< nullopt: stays
 };
 CAFMQ_WIRE(update_group)
 

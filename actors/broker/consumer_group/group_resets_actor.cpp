@@ -1,10 +1,12 @@
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/rules/lite_rules.hpp"
 
 namespace cafmq::consumers {
@@ -17,11 +19,34 @@ log_waiter responder_for(caf::typed_response_promise<offsets_committed> promise)
   };
 }
 
+caf::error check_conditions(pointer self, const reset_offsets& request) {
+  if (request.conditions.empty()) return {};
+  std::vector<local_queue> queues;
+  queues.reserve(request.conditions.size());
+  for (const auto& one : request.conditions)
+    queues.push_back(one.queue);
+  const auto now = offsets_in(self, queues).positions;
+  for (std::size_t i = 0; i < now.size(); ++i) {
+    const auto& [queue, min, max] = request.conditions[i];
+    if (const auto at = now[i].offset; at < min || (max && at > *max))
+      return make_error(errc::invalid_parameter,
+                        "group " + request.group.value
+                          + " was not reset, because it has moved on to offset "
+                          + std::to_string(at.value) + " in queue " + std::to_string(queue.id.value)
+                          + " of topic " + queue.topic.value);
+  }
+  return {};
+}
+
 } // namespace
 
 caf::result<offsets_committed> reset(pointer self, const reset_offsets& request) {
   auto& state = self->state;
   if (auto refused = state.machine.check_reset()) return refused;
+  if (auto refused = check_conditions(self, request)) return refused;
+  std::set<local_queue> forward_only;
+  for (const auto& one : request.conditions)
+    if (one.max) forward_only.insert(one.queue);
   for (const auto& position : request.positions) {
     const auto is_here = [&](const auto& one) {
       return stored_queue_of(one.queue) == position.queue;
@@ -31,7 +56,7 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
       end_popping(self, position.queue);
   }
   auto promise = self->make_response_promise<offsets_committed>();
-  const auto ticket = state.machine.reset(request.positions);
+  const auto ticket = state.machine.reset(request.positions, forward_only);
   if (ticket) state.waiters.for_reset.emplace(*ticket, responder_for(promise));
   apply_effects(self);
   if (!ticket) promise.deliver(offsets_committed{});

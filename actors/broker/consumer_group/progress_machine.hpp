@@ -160,7 +160,8 @@ public:
   caf::error check_reset() const;
   /// Asks the queues back. The ticket appears in `finished_resets` when all have been moved.
   /// nullopt: there is nothing to store, as for broadcasting members. Pre: `check_reset` passes.
-  std::optional<reset_table::ticket> reset(const std::vector<queue_position>& targets);
+  std::optional<reset_table::ticket> reset(const std::vector<queue_position>& targets,
+                                           const std::set<local_queue>& forward_only = {});
 
   /// The topic was deleted, or is removed from the group. False: it had no offsets.
   bool forget(const topic_name& topic, time_point now);

@@ -216,14 +216,15 @@ caf::error progress_machine::check_reset() const {
 }
 
 std::optional<reset_table::ticket>
-progress_machine::reset(const std::vector<queue_position>& targets) {
+progress_machine::reset(const std::vector<queue_position>& targets,
+                        const std::set<local_queue>& forward_only) {
   assert(!check_reset());
   if (targets.empty()) return std::nullopt;
   if (membership_.model() == message_model::broadcasting) {
     move_choosing_members(targets);
     return std::nullopt;
   }
-  const auto ticket = resets_.request(targets);
+  const auto ticket = resets_.request(targets, forward_only);
   after_owner_change({});
   effects_.needs_rebalance = true;
   return ticket;
@@ -244,7 +245,9 @@ void progress_machine::apply_resets() {
     while (owners_.is_in_use(queue) && owners_.state_of(queue) == ownership_table::state::claimed)
       for (const auto& who : owners_.revoke(queue))
         send_assignment(who);
-    if (!owners_.is_in_use(queue)) moved.push_back({queue, target});
+    if (owners_.is_in_use(queue)) continue;
+    const auto reached = resets_.is_forward_only(queue) ? offsets_.find(queue).offset : target;
+    moved.push_back({queue, std::max(target, reached)});
   }
   for (const auto& one : moved) {
     const auto before = offsets_.find(one.queue);

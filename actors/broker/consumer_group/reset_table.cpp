@@ -5,11 +5,16 @@
 
 namespace cafmq {
 
-reset_table::ticket reset_table::request(const std::vector<queue_position>& targets) {
+reset_table::ticket reset_table::request(const std::vector<queue_position>& targets,
+                                         const std::set<local_queue>& forward_only) {
   auto& open = requests_[++last_ticket_];
   for (const auto& one : targets) {
     pending_.insert_or_assign(one.queue, one.offset);
     open.insert(one.queue);
+    if (forward_only.contains(one.queue))
+      forward_only_.insert(one.queue);
+    else
+      forward_only_.erase(one.queue);
   }
   return last_ticket_;
 }
@@ -19,6 +24,7 @@ void reset_table::raise_generation(const local_queue& queue) {
   for (auto& [number, open] : requests_)
     open.erase(queue);
   pending_.erase(queue);
+  forward_only_.erase(queue);
 }
 
 std::vector<reset_table::ticket> reset_table::take_finished() {
@@ -34,6 +40,7 @@ void reset_table::forget(const topic_name& topic) {
   const auto is_in_topic = [&](const auto& one) { return one.first.topic == topic; };
   std::erase_if(pending_, is_in_topic);
   std::erase_if(queues_, is_in_topic);
+  std::erase_if(forward_only_, [&](const local_queue& queue) { return queue.topic == topic; });
   for (auto& [number, open] : requests_)
     std::erase_if(open, [&](const local_queue& queue) { return queue.topic == topic; });
 }

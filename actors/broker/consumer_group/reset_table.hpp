@@ -28,8 +28,11 @@ public:
   static constexpr std::size_t clients_max = 10'000;
 
   // -- requests ----------------------------------------------------------------------------------
-  /// Replaces the pending resets of the same queues.
-  ticket request(const std::vector<queue_position>& targets);
+  /// Replaces the pending resets of the same queues. In those of `forward_only`, it is a skip.
+  ticket request(const std::vector<queue_position>& targets,
+                 const std::set<local_queue>& forward_only = {});
+  /// A commit beyond the target of this pending reset counts, so that a skip repeats nothing.
+  bool is_forward_only(const local_queue& queue) const { return forward_only_.contains(queue); }
   const std::map<local_queue, queue_offset>& pending() const { return pending_; }
   /// The queue is at its new offset.
   void raise_generation(const local_queue& queue);
@@ -94,6 +97,7 @@ private:
   generation joined_in(const client_id& client) const;
 
   std::map<local_queue, queue_offset> pending_;
+  std::set<local_queue> forward_only_;               ///< among the pending ones
   std::map<ticket, std::set<local_queue>> requests_; ///< with their pending queues
   std::map<local_queue, reset_queue> queues_;
   std::map<client_id, tracked_client> clients_;

@@ -22,7 +22,8 @@ namespace {
 /// Tools and sessions also read the settings with this request.
 bool is_query(const local_group_update& change) {
   return change.retry_times_max < 0 && change.consume_enable < 0 && change.consume_orderly < 0
-         && !change.settings && change.attributes.empty() && change.request_modes.empty();
+         && !change.settings && !change.backoff && change.attributes.empty()
+         && change.request_modes.empty();
 }
 
 group_settings settings_or_default(const group_map& groups, const group_name& group) {
