@@ -64,7 +64,8 @@ exit_code report_result(const change_options& options, const change_plan& plan,
   say_each(problems_of(outcome));
   say_each(outcome.notes);
   if (outcome.error) return failed_command(*outcome.error).code;
-  return state == change_state::done ? exit_code::ok : exit_code::failed;
+  return state == change_state::done || outcome.completes_by_itself ? exit_code::ok
+                                                                    : exit_code::failed;
 }
 
 } // namespace

@@ -16,7 +16,8 @@
 #define CAFMQ_SCRIPTS(X)                                                                           \
   X(ask) X(changes) X(charts) X(cluster) X(console) X(dialog) X(draw) X(groups) X(message_parts)   \
   X(messages) X(parts) X(picture) X(route) X(search) X(system) X(text) X(topics) X(waiting)      \
-  X(lanes)
+  X(lanes) X(change_fields) X(plan) X(topic_changes) X(group_changes) X(send_changes)              \
+  X(cluster_changes) X(access_changes) X(drain_changes) X(timer_changes) X(delivery_changes)
 // clang-format on
 
 #define CAFMQ_SCRIPT_FILE(name) CAFMQ_PAGE_FILE(name, CAFMQ_PAGE_DIR "/" #name ".js");
@@ -25,6 +26,7 @@ CAFMQ_PAGE_FILE(start, CAFMQ_PAGE_DIR "/console.html");
 CAFMQ_PAGE_FILE(frame_style, CAFMQ_PAGE_DIR "/console.css");
 CAFMQ_PAGE_FILE(parts_style, CAFMQ_PAGE_DIR "/parts.css");
 CAFMQ_PAGE_FILE(phone_style, CAFMQ_PAGE_DIR "/phone.css");
+CAFMQ_PAGE_FILE(plan_style, CAFMQ_PAGE_DIR "/plan.css");
 CAFMQ_PAGE_FILE(icon, CAFMQ_PAGE_DIR "/icon.svg");
 CAFMQ_PAGE_FILE(chart_library, CAFMQ_CHART_JS);
 
@@ -47,6 +49,7 @@ const page_file files[] = {
   {"/console.css", style, CAFMQ_CONTENT(frame_style)},
   {"/parts.css", style, CAFMQ_CONTENT(parts_style)},
   {"/phone.css", style, CAFMQ_CONTENT(phone_style)},
+  {"/plan.css", style, CAFMQ_CONTENT(plan_style)},
   {"/chart.js", script, CAFMQ_CONTENT(chart_library)},
   {"/icon.svg", "image/svg+xml", CAFMQ_CONTENT(icon)}};
 

@@ -24,6 +24,7 @@ struct plan_step {
   std::string after{};   ///< likewise
   /// The values change with ordinary traffic, so other values do not outdate the plan.
   bool follows_traffic = false;
+  std::string effect{}; ///< explains `after`: "2,028 redelivered"
 };
 
 enum class count_accuracy : std::uint8_t { exact, at_least, at_most };
@@ -77,6 +78,8 @@ struct change_result {
   std::vector<std::string> notes{};      ///< sentences for standard error; they are not failures
   std::optional<failure> error{};        ///< it stopped there; chooses the exit code
   std::string link{};                    ///< a page of the console: "#/message?id=..."
+  /// It is partly done, and the brokers finish it without the user. That is not a failure.
+  bool completes_by_itself = false;
 
   change_state state() const;
   /// Records a broker's error: unknown if it may have applied the change, else not done.

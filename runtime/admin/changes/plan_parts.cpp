@@ -12,6 +12,13 @@ void add_step(change_plan& plan, plan_step step) {
   if (step.before != step.after) plan.steps.push_back(std::move(step));
 }
 
+void add_steps(change_plan& plan, const std::string& subject, const std::string& broker,
+               const named_values& before, const named_values& after) {
+  assert(before.size() == after.size());
+  for (std::size_t i = 0; i < after.size(); ++i)
+    add_step(plan, {subject, broker, after[i].first, before[i].second, after[i].second});
+}
+
 plan_loss unread_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate) {
   plan_loss loss{.kind = "unread", .text = "unread messages " + fate};
   if (!unread) {
@@ -30,13 +37,39 @@ plan_loss unread_loss(const result<std::vector<unread_messages>>& unread, const 
   return loss;
 }
 
-void add_expiry(change_plan& plan, admin& cluster, unread_query query, const std::string& fate) {
-  assert(query.older_than);
-  plan.losses.push_back(unread_loss(cluster.unread(query), fate));
+plan_loss stored_loss(admin& cluster, unread_query query, const std::string& fate) {
   query.includes_read = true;
   auto stored = unread_loss(cluster.unread(query), fate);
   stored.kind = "stored";
   stored.text = "stored messages, read or unread, " + fate;
+  return stored;
+}
+
+plan_loss partial_loss(std::string kind, std::string text, const partial_count& counted) {
+  plan_loss loss{std::move(kind), std::move(text), counted.count};
+  if (!counted.is_exact) loss.accuracy = count_accuracy::at_least;
+  if (!counted.is_exact && counted.count == 0) loss.count.reset();
+  return loss;
+}
+
+partial_count count_scheduled(admin& cluster, const topic_name& topic,
+                              const std::set<broker_name>& brokers) {
+  constexpr std::size_t listed_max = 100, requests_max = 20;
+  const auto delayed = cluster.scheduled_messages(
+    {.topic = topic, .count_max = listed_max, .requests_max = requests_max});
+  if (!delayed) return {0, false};
+  return {std::ranges::count_if(delayed->messages,
+                                [&](const scheduled_message& one) {
+                                  return brokers.contains({std::string{one.message.broker()}});
+                                }),
+          !delayed->has_more && !delayed->is_partial && delayed->unreachable.empty()};
+}
+
+void add_expiry(change_plan& plan, admin& cluster, const unread_query& query,
+                const std::string& fate) {
+  assert(query.older_than);
+  plan.losses.push_back(unread_loss(cluster.unread(query), fate));
+  auto stored = stored_loss(cluster, query, fate);
   const std::chrono::milliseconds age = query.older_than.value_or(std::chrono::seconds{0});
   if (stored.count && age.count() > 0)
     stored.detail = "the history before " + readable_time(system_wall_clock()() - age.count());

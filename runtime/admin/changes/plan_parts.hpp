@@ -1,6 +1,8 @@
 #pragma once
 
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "runtime/admin/admin.hpp"
@@ -13,13 +15,33 @@ namespace cafmq {
 /// Adds the step unless it changes nothing.
 void add_step(change_plan& plan, plan_step step);
 
+using named_values = std::vector<std::pair<std::string, std::string>>;
+
+/// A step for each value that differs. Pre: both have the same names in the same order.
+void add_steps(change_plan& plan, const std::string& subject, const std::string& broker,
+               const named_values& before, const named_values& after);
+
 /// The loss of these messages, by group; unknown if they could not be counted. `fate`: "will be
 /// deleted".
 plan_loss unread_loss(const result<std::vector<unread_messages>>& unread, const std::string& fate);
 
+/// The loss of all stored messages of the query, read or not.
+plan_loss stored_loss(admin& cluster, unread_query query, const std::string& fate);
+
+struct partial_count {
+  std::int64_t count = 0;
+  bool is_exact = true; ///< else there may be more
+};
+plan_loss partial_loss(std::string kind, std::string text, const partial_count& counted);
+
+/// The messages that wait for their time on these brokers, up to a limit.
+partial_count count_scheduled(admin& cluster, const topic_name& topic,
+                              const std::set<broker_name>& brokers);
+
 /// What a shorter retention takes: the unread messages, and all stored ones. Pre: the query has an
 /// age.
-void add_expiry(change_plan& plan, admin& cluster, unread_query query, const std::string& fate);
+void add_expiry(change_plan& plan, admin& cluster, const unread_query& query,
+                const std::string& fate);
 
 /// Warns of each broker that the change will not reach. `consequence`: "it takes the change when
 /// it is back".

@@ -1,5 +1,6 @@
 #include "runtime/admin/changes/plan_views.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "messages/codec/shallow_json.hpp"
@@ -84,7 +85,8 @@ std::string steps_text(const change_plan& plan) {
   for (const auto& step : plan.steps)
     table.add({cell(step.broker),
                step.field.empty() ? step.subject : step.subject + ": " + step.field,
-               cell(step.before), cell(step.after)});
+               cell(step.before),
+               step.effect.empty() ? cell(step.after) : step.after + " (" + step.effect + ")"});
   return title + table.render(2);
 }
 
@@ -92,7 +94,8 @@ std::vector<std::string> problems_of(const change_result& outcome) {
   std::vector<std::string> sentences;
   for (const auto& one : outcome.brokers)
     if (one.state != change_state::done && !one.detail.empty()) sentences.push_back(one.detail);
-  if (outcome.error) sentences.push_back(outcome.error->sentence);
+  if (outcome.error && std::ranges::count(sentences, outcome.error->sentence) == 0)
+    sentences.push_back(outcome.error->sentence);
   if (outcome.state() == change_state::partly_done)
     sentences.emplace_back("the change is partly done");
   if (outcome.state() == change_state::unknown)
@@ -110,6 +113,7 @@ std::string json_of(const change_plan& plan) {
                       .text("field", step.field)
                       .text("before", step.before)
                       .text("after", step.after)
+                      .text("effect", step.effect)
                       .str());
   for (const auto& loss : plan.losses)
     if (loss.count != 0) losses.push_back(loss_json(loss));
@@ -137,6 +141,7 @@ std::string json_of(const change_result& outcome) {
                         .str());
   return json_line{}
     .text("state", name_of(outcome.state()))
+    .flag("completesByItself", outcome.completes_by_itself)
     .raw("brokers", json_array(brokers))
     .texts("problems", problems_of(outcome))
     .texts("notes", outcome.notes)

@@ -57,6 +57,12 @@ function post(name, body) {
   );
 }
 
+/// {plan, approval}: what a change would do.
+export const planChange = (change, fields) => post('plan', {change, fields});
+
+/// {plan, approval, result, text, link}. Without `result` the plan was outdated, and nothing was changed.
+export const applyChange = (change, fields, approval) => post('apply', {change, fields, approval});
+
 /// Runs one of the program's commands: {code, output, errors}.
 export const run = (command, input = '') => post('run', {command, input});
 

@@ -4,11 +4,13 @@ import {h} from './draw.js';
 
 const valueOf = (text) => text || '–';
 
-const stepRow = ({broker, subject, field, before, after}) =>
+const stepRow = ({broker, subject, field, before, after, effect}) =>
   h(
     'tr',
     null,
-    [broker, field ? `${subject}: ${field}` : subject, before, after].map((text) => h('td', null, valueOf(text))),
+    [broker, field ? `${subject}: ${field}` : subject, before, effect ? `${after} (${effect})` : after].map((text) =>
+      h('td', null, valueOf(text)),
+    ),
   );
 
 const stepTable = (steps) =>
