@@ -1,9 +1,11 @@
 #include "actors/security/access_admin.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "actors/security/internal_requests.hpp"
+#include "messages/codec/digest.hpp"
 #include "messages/errors.hpp"
 #include "messages/remoting/access_bodies.hpp"
 
@@ -57,6 +59,51 @@ access_answer change(access_list& made, const std::string& name, const access_re
   return {};
 }
 
+std::optional<access_user> copy_of(const access_list& list, const std::string& name) {
+  const auto found = list.users.find(name);
+  return found == list.users.end() ? std::nullopt : std::optional{found->second};
+}
+
+bool is_active_super_user(const access_user& user) { return user.is_super && user.is_enabled; }
+
+bool has_super_user_besides(const access_list& list, const std::string& name) {
+  return std::ranges::any_of(list.users, [&](const auto& one) {
+    return one.first != name && is_active_super_user(one.second);
+  });
+}
+
+/// Works on a copy of the user, so that a refusal or a check changes nothing.
+access_answer change_guarded(access_list& made, const access_list& others, const std::string& name,
+                             const access_request& request, bool may_exist) {
+  const auto before = copy_of(made, name);
+  access_list trial;
+  if (before) trial.users[name] = *before;
+  auto answer =
+    static_cast<request_code>(request.code) == request_code::create_user
+      ? create(trial, name, request, may_exist || field_of(request, may_exist_field) == "true")
+      : change(trial, name, request);
+  if (answer.code != 0) return answer;
+  const auto after = copy_of(trial, name);
+  if (after == before) return {};
+  if (before && is_active_super_user(*before) && !(after && is_active_super_user(*after))
+      && !has_super_user_besides(made, name) && !has_super_user_besides(others, name))
+    return refused("user " + name
+                   + " is the last enabled super user, so it cannot be deleted, disabled or "
+                     "demoted; create another super user first");
+  if (const auto expected = field_of(request, expected_policies_field);
+      before && !expected.empty() && expected != sha256_hex(remoting::policies_body(name, *before)))
+    return refused("nothing was changed: the policies of user " + name
+                     + " have changed in the meantime; repeat the command",
+                   response_code::system_busy);
+  if (only_checks(request))
+    return {0, {}, user_change_text(name, before ? &*before : nullptr, after ? &*after : nullptr)};
+  if (after)
+    made.users[name] = *after;
+  else
+    made.users.erase(name);
+  return {};
+}
+
 /// Nothing found is an answer without a body.
 access_answer list(std::string body) {
   return {0, {}, body == "[]" ? std::string{} : std::move(body)};
@@ -82,6 +129,10 @@ std::string user_named_in(const access_request& request) {
   auto name = field_of(request, "username");
   if (name.empty()) name = field_of(request, "subject");
   return remoting::user_of_subject(name);
+}
+
+bool only_checks(const access_request& request) {
+  return field_of(request, only_checks_field) == "true";
 }
 
 caf::error check_for_normal_user(const access_list& made, const access_request& request) {
@@ -111,8 +162,7 @@ access_answer administer(access_list& made, const access_list& others,
   if (is_change(request)) {
     if (others.users.contains(name))
       return refused("user " + name + " is defined in plain_acl.yml; change that file");
-    return code == request_code::create_user ? create(made, name, request, may_exist)
-                                             : change(made, name, request);
+    return change_guarded(made, others, name, request, may_exist);
   }
   const auto all = joined(made, others);
   const auto user = all.users.find(name);

@@ -210,6 +210,7 @@ caf::result<access_answer> take_change(keeper_pointer self, access_request reque
       audit::refusal(self->clock().now(), origin_of(caller), why);
       return failure(response_code::no_permission, sentence(why));
     }
+  if (only_checks(request)) return self->state.store->query(request);
   auto promise = self->make_response_promise<access_answer>();
   user_change change{std::move(request), sender, promise};
   if (self->state.is_caught_up)

@@ -126,11 +126,14 @@ TEST_CASE_FIXTURE(two_replicas, "access_keeper: a replaced first password change
 }
 
 TEST_CASE_FIXTURE(two_replicas, "access_keeper: a deleted first user stays deleted") {
+  CHECK(change(1, erase, "admin").code == 16);
+  REQUIRE(change(1, create, "root", R"({"password":"p","userType":"Super"})").code == 0);
   REQUIRE(change(1, erase, "admin").code == 0);
+  CHECK(change(2, erase, "root").code == 16);
   kill(1);
   start(1);
-  CHECK(logins(1).empty());
-  CHECK(logins(2).empty());
+  CHECK(logins(1) == names{"root:p"});
+  CHECK(logins(2) == names{"root:p"});
 }
 
 TEST_CASE_FIXTURE(two_replicas, "access_keeper: only super users manage super users") {
