@@ -310,8 +310,9 @@ caf::result<reign> forget(controller_pointer self, const forget_reign& wish) {
     return make_error(errc::broker_not_exist,
                       "the controllers do not know broker " + wish.broker.value);
   reign_command command = wish;
-  if (!state.course->forget(wish.broker, self->clock().now())) {
-    const auto running = state.course->without_stopped(wish.broker, self->clock().now());
+  if (!wish.address.empty() || !state.course->forget(wish.broker, self->clock().now())) {
+    const auto running =
+      state.course->without_stopped(wish.broker, self->clock().now(), wish.address);
     if (!running)
       return make_error(
         errc::invalid_parameter,
@@ -359,8 +360,11 @@ controller_status report_status(controller_pointer self) {
   }
   result.leader = leader_of(state);
   result.term = static_cast<std::int64_t>(state.node->term());
-  for (const auto& [broker, one] : state.agreed.all())
+  for (const auto& [broker, one] : state.agreed.all()) {
     result.reigns.push_back(one.reign);
+    for (const auto& [id, address] : state.agreed.replicas_of(broker).addresses)
+      result.replicas.push_back({broker, id, address});
+  }
   if (state.led_term != 0) result.problems = state.course->problems(self->clock().now());
   if (auto own = state.node->problem(); !own.empty())
     result.problems.push_back(std::move(own));

@@ -54,8 +54,10 @@ public:
   std::vector<known_replica> replicas(const broker_name& broker, time_point now) const;
   /// nullopt: the register is up to date.
   std::optional<replica_record> due_record(const broker_name& broker, time_point now);
-  /// Forgets the replicas that are neither running nor in sync. nullopt: there are none.
-  std::optional<replica_record> without_stopped(const broker_name& broker, time_point now);
+  /// Forgets the replicas that are neither running nor in sync, or only the one at `address`.
+  /// nullopt: there are none.
+  std::optional<replica_record> without_stopped(const broker_name& broker, time_point now,
+                                                const std::string& address = {});
   /// Whether some broker name has a master that is faulty, or that this leader has not heard
   /// lately.
   bool misses_master(time_point now) const;

@@ -101,14 +101,15 @@ std::optional<replica_record> reign_course::due_record(const broker_name& broker
 }
 
 std::optional<replica_record> reign_course::without_stopped(const broker_name& broker,
-                                                            time_point now) {
+                                                            time_point now,
+                                                            const std::string& address) {
   const auto name = names_.find(broker);
   if (now - began_ < rules_.lease || name == names_.end() || name->second.takeover)
     return std::nullopt;
   auto record = agreed_.replicas_of(broker);
   bool has_stopped = false;
   for (const auto& one : replicas(broker, now)) {
-    if (one.is_running) continue;
+    if (one.is_running || (!address.empty() && one.address != address)) continue;
     if (is_in_sync(broker, one.id)) return std::nullopt;
     record.addresses.erase(one.id);
     record.stable.erase(one.id);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <utility>
 
 #include "config/broker_config.hpp"
@@ -27,11 +28,23 @@ public:
     ++version_;
   }
 
+  /// node.logLevel, which is the only live key outside the broker's sections.
+  std::string log_level() const {
+    const std::lock_guard lock{mutex_};
+    return log_level_;
+  }
+
+  void set_log_level(std::string level) {
+    const std::lock_guard lock{mutex_};
+    log_level_ = std::move(level);
+  }
+
   std::uint64_t version() const { return version_.load(std::memory_order_acquire); }
 
 private:
   mutable std::mutex mutex_;
   broker_config now_;
+  std::string log_level_;
   std::atomic<std::uint64_t> version_{0};
 };
 
@@ -43,6 +56,9 @@ public:
       : source_(std::move(source)) {}
 
   bool has_news() const { return source_ && source_->version() != seen_; }
+
+  /// Empty if the settings never change.
+  std::string log_level() const { return source_ ? source_->log_level() : std::string{}; }
 
   /// Pre: `has_news`.
   broker_config take() {

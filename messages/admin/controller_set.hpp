@@ -33,6 +33,7 @@ CAFMQ_WIRE(change_controllers)
 /// is_slave, broker_not_exist; invalid_parameter, while a replica runs.
 struct forget_reign {
   broker_name broker;
+  std::string address{}; ///< only this stopped replica is retired; empty: all stopped ones
 };
 CAFMQ_WIRE(forget_reign)
 

@@ -118,4 +118,11 @@ void reopen_log() {
 
 void set_log_level(const std::string& level) { least_logged = spdlog::level::from_str(level); }
 
+std::string current_log_level() {
+  const auto level = least_logged.load();
+  if (level == spdlog::level::warn) return "warn"; // spdlog calls it "warning"
+  const auto name = spdlog::level::to_string_view(level);
+  return {name.data(), name.size()};
+}
+
 } // namespace cafmq

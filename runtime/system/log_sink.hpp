@@ -20,4 +20,7 @@ void reopen_log();
 /// call it.
 void set_log_level(const std::string& level);
 
+/// The `logLevel` in effect. Any thread may call it.
+std::string current_log_level();
+
 } // namespace cafmq

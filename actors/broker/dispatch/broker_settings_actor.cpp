@@ -91,6 +91,8 @@ broker_settings settings_in_force(const state& broker) {
   for (const auto& field : field_table())
     if ((field.section == "broker" || field.section == "store") && !is_secret_key(field.key))
       result.lines.push_back(field.path() + "=" + to_text(field.get(all)));
+  if (const auto level = broker.parts.live.log_level(); !level.empty())
+    result.lines.push_back("node.logLevel=" + level);
   const auto& more = broker.parts.settings.lines;
   result.lines.insert(result.lines.end(), more.begin(), more.end());
   return result;

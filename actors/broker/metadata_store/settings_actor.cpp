@@ -25,6 +25,7 @@ caf::result<settings_changed> put_in_force(settings_actor_parts& parts, settings
   parts.stored.is_outdated = false;
   overlay = std::move(next);
   parts.live->set(overlay.in_force().broker);
+  parts.live->set_log_level(overlay.in_force().node.log_level);
   if (parts.on_change) parts.on_change(overlay.in_force());
   for (const auto& one : outcome.changes)
     log::info("setting-changed", log::as{"key", one.key}, " is now \"", one.after, "\"; it was \"",
@@ -39,6 +40,7 @@ void report_overlay(settings_actor_parts& parts) {
               "\", as set at run time; the configuration says \"", one.replaces, "\"");
   // Else it is written with the next change.
   if (stored.is_outdated && save_overlay(parts.files, stored.overlay)) stored.is_outdated = false;
+  parts.live->set_log_level(stored.overlay.in_force().node.log_level);
   if (parts.on_change) parts.on_change(stored.overlay.in_force());
 }
 

@@ -46,6 +46,16 @@ TEST_CASE_FIXTURE(recorded_stage,
   CHECK_FALSE(course.due_record(name, now));
 }
 
+TEST_CASE_FIXTURE(recorded_stage, "directives: one stopped replica is forgotten by its address") {
+  now += 10s;
+  course.hear(replica(1, 100), now);
+  set_in_sync({1, 2});
+  CHECK_FALSE(course.without_stopped(name, now, "1:1")); // it runs
+  CHECK_FALSE(course.without_stopped(name, now, "2:1")); // it is in sync
+  record(course.without_stopped(name, now, "3:1"));
+  CHECK(course.replicas(name, now) == std::vector<known_replica>{{1, "1:1", true}, {2, "2:1"}});
+}
+
 TEST_CASE_FIXTURE(recorded_stage, "D24 directives: a longer log with another id does not win") {
   set_in_sync({1, 2});
   now += 10s;
