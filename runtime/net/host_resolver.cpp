@@ -14,12 +14,6 @@ namespace {
 
 constexpr std::size_t resolved_hosts_max = 10'000;
 
-/// Any other failure says that the name is gone, and its address may be another machine's by now.
-bool is_resolver_failure(int failure) {
-  return failure == EAI_AGAIN || failure == EAI_FAIL || failure == EAI_SYSTEM
-         || failure == EAI_MEMORY;
-}
-
 } // namespace
 
 resolved_host look_up_host(const std::string& host) {
@@ -46,7 +40,7 @@ resolved_host host_resolver::resolve(const std::string& host) {
   if (!known.latest.valid()) return look_up_(host);
   if (!known.last_good.empty()
       && (known.latest.wait_until(known.started + patience_) != std::future_status::ready
-          || is_resolver_failure(known.latest.get().failure)))
+          || known.latest.get().addresses.empty()))
     return {0, known.last_good};
   return known.latest.get();
 }
@@ -58,7 +52,7 @@ host_resolver::entry host_resolver::join_lookup(const std::string& host) {
   auto& known = hosts_[host];
   if (known.latest.valid()) {
     if (known.latest.wait_for(std::chrono::seconds{0}) != std::future_status::ready) return known;
-    if (const auto& ended = known.latest.get(); !is_resolver_failure(ended.failure))
+    if (const auto& ended = known.latest.get(); !ended.addresses.empty())
       known.last_good = ended.addresses;
   }
   // It shares nothing but its result, so nobody has to wait for it at exit.

@@ -18,8 +18,10 @@ struct resolved_host {
 /// Asks the system's resolver, and blocks for as long as that takes.
 resolved_host look_up_host(const std::string& host);
 
-/// Looks a name up for each dial, so that a machine's new address takes effect at once. While DNS
-/// is slow or unavailable, it returns the last good addresses. Any thread may use it.
+/// Looks a name up for each dial, so that a machine's new address takes effect at once. While the
+/// lookup is slow or fails, it returns the last good addresses. That includes "no such name", which
+/// is how glibc reports an outage of DNS if another source follows in nsswitch.conf. Any thread may
+/// use it.
 class host_resolver {
 public:
   using lookup = std::function<resolved_host(const std::string&)>;

@@ -12,7 +12,7 @@ namespace cafmq::test::host_resolver_test {
 using namespace std::chrono_literals;
 using texts = std::vector<std::string>;
 
-TEST_CASE("host_resolver: the last good address outlasts an outage of DNS, but not its name") {
+TEST_CASE("host_resolver: the last good address outlasts any failure of DNS") {
   resolved_host next;
   host_resolver resolver{[&](const std::string&) { return next; }, 1h};
   const auto resolve_with = [&](const resolved_host& response) {
@@ -25,8 +25,12 @@ TEST_CASE("host_resolver: the last good address outlasts an outage of DNS, but n
   CHECK(resolve_with({EAI_AGAIN}).addresses == texts{"127.0.0.2"});
   CHECK(resolve_with({EAI_AGAIN}).addresses == texts{"127.0.0.2"});
   CHECK(resolver.resolve("mq2").failure == EAI_AGAIN);
-  CHECK(resolve_with({EAI_NONAME}).failure == EAI_NONAME);
-  CHECK(resolve_with({EAI_AGAIN}).failure == EAI_AGAIN);
+  for (const int failure : {EAI_NONAME, EAI_FAIL, EAI_SYSTEM, EAI_NONAME, 0}) {
+    const auto kept = resolve_with({failure});
+    CHECK(kept.failure == 0);
+    CHECK(kept.addresses == texts{"127.0.0.2"});
+  }
+  CHECK(resolve_with({0, {"127.0.0.3"}}).addresses == texts{"127.0.0.3"});
 }
 
 TEST_CASE("host_resolver: nobody waits for a slow lookup, and its late result counts") {
