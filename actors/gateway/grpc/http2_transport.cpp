@@ -8,6 +8,12 @@
 
 #include "messages/codec/big_endian.hpp"
 
+// From nghttp2 1.67. It is weak, because the library at run time may be newer than its header.
+// NOLINTNEXTLINE(readability-redundant-declaration)
+extern "C" [[gnu::weak]] void nghttp2_option_set_glitch_rate_limit(nghttp2_option* option,
+                                                                   std::uint64_t burst,
+                                                                   std::uint64_t rate);
+
 namespace cafmq::gateway::grpc {
 
 namespace {
@@ -180,6 +186,10 @@ http2_transport::http2_transport() {
     // The default also counts expired and finished calls, and allows only 33 a second.
     nghttp2_option_set_stream_reset_rate_limit(options, reset_frames_per_second_max,
                                                reset_frames_per_second_max);
+    // In 1.67 and 1.68, each frame with the body of a refused call counts as a glitch.
+    if (nghttp2_option_set_glitch_rate_limit != nullptr)
+      nghttp2_option_set_glitch_rate_limit(options, reset_frames_per_second_max,
+                                           reset_frames_per_second_max);
     nghttp2_session_server_new2(&session_, table, this, options);
   }
   nghttp2_option_del(options);
