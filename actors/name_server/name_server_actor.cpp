@@ -79,12 +79,33 @@ void forget_member(pointer self, const broker_key& member) {
   release(self, address);
 }
 
+/// A broker has restarted at the address of `former`. If that is a host name, the former machine
+/// may have vanished with its connections open, and the proxies of this process would go on using
+/// them.
+void disconnect_if_silent(caf::scheduled_actor* asker, const caf::actor_addr& former,
+                          const std::string& address, const link_closer& close_links) {
+  constexpr std::chrono::seconds limit{1};
+  const auto broker = caf::actor_cast<broker_handle>(former);
+  if (!close_links || !broker || former.node() == asker->node()) return;
+  make_request(asker, broker, limit, get_topic_configs{{auto_create_topic_key}})
+    .then([](const topic_configs&) {},
+          [=, process = former.node()](const caf::error& why) {
+            if (why != caf::sec::request_timeout) return;
+            log::info("broker-gone", "the former process at ", log::as{"address", address},
+                      " is silent, and another one has registered there; it is disconnected");
+            close_links(process);
+          });
+}
+
 void note_registrant(pointer self, const register_broker& broker, const caf::actor_addr& sender) {
   auto& state = self->state;
   if (state.is_starting && state.registrants.empty())
     self->delayed_send(self, registration_spread, end_startup{});
   auto known = state.registrants.find(key_of(broker));
   if (known == state.registrants.end() || known->second != sender) {
+    for (const auto& [member, registrant] : state.registrants)
+      if (member.address == broker.address && registrant.node() != sender.node())
+        disconnect_if_silent(self, registrant, member.address, state.close_links);
     if (sender && !is_known(state, sender)) self->monitor(sender);
     forget_member(self, key_of(broker));
     if (sender) state.registrants[key_of(broker)] = sender;
@@ -350,7 +371,8 @@ void begin(pointer self, const name_server_config& config, kv_storage storage,
 
 inbox::behavior_type name_server_actor(pointer self, const name_server_config& config,
                                        kv_storage storage, const connector_handle& connector,
-                                       name_server_site site) {
+                                       name_server_site site, link_closer close_links) {
+  self->state.close_links = std::move(close_links);
   begin_site(self, config, std::move(site));
   begin(self, config, std::move(storage), connector);
   return {
@@ -430,9 +452,9 @@ namespace cafmq {
 
 local_name_server_handle spawn_name_server(caf::actor_system& system, name_server_config config,
                                            kv_storage storage, connector_handle connector,
-                                           name_server_site site) {
+                                           name_server_site site, link_closer close_links) {
   return system.spawn(name_server::name_server_actor, std::move(config), std::move(storage),
-                      std::move(connector), std::move(site));
+                      std::move(connector), std::move(site), std::move(close_links));
 }
 
 } // namespace cafmq

@@ -105,6 +105,7 @@ struct name_server_state {
   site_table sites;
   standby_state standby;
   route_query_state queries;
+  link_closer close_links; ///< may be null
 };
 
 using pointer = inbox::stateful_pointer<name_server_state>;

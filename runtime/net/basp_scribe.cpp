@@ -4,6 +4,8 @@
 #include <atomic>
 #include <caf/actor_system_config.hpp>
 #include <caf/io/basp_broker.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/network/multiplexer.hpp>
 #include <cstdint>
 #include <mutex>
 #include <vector>
@@ -29,19 +31,24 @@ caf::io::basp_broker* basp_with(caf::io::abstract_broker* owner,
 /// A header and a payload.
 constexpr std::uint64_t handshake_reads = 2;
 
-void close_alternatives(caf::io::basp_broker& basp, caf::io::connection_handle selected) {
+std::vector<caf::io::connection_handle> connections_to(caf::io::basp_broker& basp,
+                                                       const caf::node_id& peer) {
   auto& routes = basp.instance.tbl();
-  const auto peer = routes.lookup_direct(selected);
-  std::vector<caf::io::connection_handle> others;
-  {
-    const std::lock_guard lock{routes.mtx_};
-    for (const auto& [handle, node] : routes.direct_by_hdl_)
-      if (node == peer && handle != selected) others.push_back(handle);
-  }
-  for (const auto& handle : others) {
-    basp.close(handle);
-    basp.connection_cleanup(handle, caf::sec::disconnect_during_handshake);
-  }
+  std::vector<caf::io::connection_handle> found;
+  const std::lock_guard lock{routes.mtx_};
+  for (const auto& [handle, node] : routes.direct_by_hdl_)
+    if (node == peer) found.push_back(handle);
+  return found;
+}
+
+void close_connection(caf::io::basp_broker& basp, caf::io::connection_handle handle) {
+  basp.close(handle);
+  basp.connection_cleanup(handle, caf::sec::disconnect_during_handshake);
+}
+
+void close_alternatives(caf::io::basp_broker& basp, caf::io::connection_handle selected) {
+  for (const auto& handle : connections_to(basp, basp.instance.tbl().lookup_direct(selected)))
+    if (handle != selected) close_connection(basp, handle);
 }
 
 } // namespace
@@ -79,6 +86,17 @@ void basp_scribe::detach_from(caf::io::abstract_broker* owner) {
     }
   }
   scribe::detach_from(owner);
+}
+
+void close_links_to(caf::actor_system& system, const caf::node_id& peer) {
+  auto& middleman = system.middleman();
+  const auto broker = middleman.named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+  middleman.backend().post([broker, peer] {
+    auto* basp = dynamic_cast<caf::io::basp_broker*>(caf::actor_cast<caf::abstract_actor*>(broker));
+    if (basp == nullptr || basp->getf(caf::abstract_actor::is_terminated_flag)) return;
+    for (const auto& handle : connections_to(*basp, peer))
+      if (basp->ctx.contains(handle)) close_connection(*basp, handle);
+  });
 }
 
 } // namespace cafmq

@@ -37,4 +37,8 @@ private:
   std::uint64_t reads_ = 0;
 };
 
+/// Closes the connections to a process, so that all who monitor its actors get a down message. Any
+/// thread may call it, and it does not wait.
+void close_links_to(caf::actor_system& system, const caf::node_id& peer);
+
 } // namespace cafmq

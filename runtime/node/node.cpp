@@ -17,6 +17,7 @@
 #include "config/config_check.hpp"
 #include "config/default_paths.hpp"
 #include "runtime/metrics/figures_desk.hpp"
+#include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/client_port.hpp"
 #include "runtime/net/connector_actor.hpp"
 #include "runtime/net/file_limit.hpp"
@@ -214,7 +215,8 @@ private:
     site_connector_ = spawn_site_connector(*system_, port_.other_site);
     name_server_ = spawn_name_server(
       *system_, *config_.name_server, value_or_fail(open_kv_file(kv_path_of(config_))), connector_,
-      {forwarding_, site_connector_, value_or_fail(open_kv_file(site_path_of(config_)))});
+      {forwarding_, site_connector_, value_or_fail(open_kv_file(site_path_of(config_)))},
+      [&system = *system_](const caf::node_id& peer) { close_links_to(system, peer); });
     const auto follower_sessions =
       [&system = *system_, name_server = name_server_](const gateway::client_connection& client,
                                                        const gateway::client_place&) {
