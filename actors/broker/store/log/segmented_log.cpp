@@ -5,6 +5,32 @@
 
 namespace cafmq {
 
+namespace {
+
+/// Advice to change the setting only where it would help: all files have that size, and their names
+/// agree with it.
+std::string advice_on_size(const std::vector<store_directory::listed_file>& files,
+                           std::int64_t found, std::int64_t configured) {
+  std::size_t segments = 0;
+  bool fits_all = found > 0, names_fit_setting = true;
+  for (const auto& one : files)
+    if (const auto first = segment_offset(one.name); first && one.size > 0) {
+      ++segments;
+      fits_all = fits_all && one.size == found && *first % found == 0;
+      names_fit_setting = names_fit_setting && *first % configured == 0;
+    }
+  const auto other_size =
+    "the store was written with another size; set mappedFileSizeCommitLog=" + std::to_string(found);
+  const std::string truncated = "the file has been truncated; restore it from a backup, or empty "
+                                "the store if another replica has the messages";
+  if (!fits_all) return truncated;
+  const bool is_unclear = segments == 1 && names_fit_setting && found < configured;
+  return is_unclear ? truncated + ". If the setting has changed instead, " + other_size
+                    : other_size;
+}
+
+} // namespace
+
 segmented_log::segmented_log(store_directory& directory, std::string folder,
                              std::int64_t segment_bytes)
     : directory_(directory), folder_(std::move(folder)), segment_bytes_(segment_bytes) {}
@@ -22,11 +48,10 @@ caf::expected<void> segmented_log::load() {
       continue;
     }
     if (i->size != segment_bytes_)
-      return make_error(
-        errc::store_corrupt,
-        directory_.description() + "/" + path + " has " + std::to_string(i->size)
-          + " bytes, mappedFileSizeCommitLog says " + std::to_string(segment_bytes_)
-          + ": either the file has been cut, or the store was written with another size");
+      return make_error(errc::store_corrupt,
+                        directory_.description() + "/" + path + " has " + std::to_string(i->size)
+                          + " bytes, mappedFileSizeCommitLog says " + std::to_string(segment_bytes_)
+                          + ": " + advice_on_size(*listed, i->size, segment_bytes_));
     if (!segments_.empty() && *first != segments_.back().first + segment_bytes_)
       return make_error(errc::store_corrupt, directory_.description() + "/" + path
                                                + " does not follow the previous file; "
