@@ -373,7 +373,9 @@ exit_code produce(const produce_options& options) {
   const auto delay = delay_of(options);
   check_combination(options, delay.has_value());
   const auto values = client_settings(options);
-  message_source source{options.source};
+  auto input = options.source;
+  input.whole_bytes_max = values.producer.max_message_size;
+  message_source source{input};
   stop_signal stop;
   receipts outcome{options.json};
   client shared{values.client, spoken_log()};
@@ -429,6 +431,14 @@ exit_code produce(const produce_options& options) {
   return outcome.failures() == 0 ? exit_code::ok : exit_code::failed;
 }
 
+void add_whole_flag(CLI::App& command, source_options& source) {
+  command
+    .add_flag("--whole", source.is_whole,
+              "Send all of --file or standard input as one message, byte for byte")
+    ->excludes("--count", "--size", "--batch", "--tag-if", "--key-line-numbers",
+               "--keep-line-ends");
+}
+
 /// When, and whether, consumers get the messages.
 void add_delivery(CLI::App& command, produce_options& options) {
   auto* level = command
@@ -467,7 +477,8 @@ void add_delivery(CLI::App& command, produce_options& options) {
 void add_produce_command(CLI::App& app, action& chosen) {
   auto options = std::make_shared<produce_options>();
   auto& source = options->source;
-  auto* command = app.add_subcommand("produce", "Send the lines of a file, or generated messages");
+  auto* command =
+    app.add_subcommand("produce", "Send the lines of a file, a whole file, or generated messages");
   command->add_option("TOPIC", source.topic, "The topic")->required();
   command
     ->add_option("--file", source.file,
@@ -510,6 +521,7 @@ void add_produce_command(CLI::App& app, action& chosen) {
                  "Messages per request, all to one queue; not with --mode oneway")
     ->check(CLI::Range(1, 100'000));
   command->add_option("--group", options->group, "The producer group");
+  add_whole_flag(*command, source);
   add_delivery(*command, *options);
   add_client_options(*command, *options);
   command->footer(

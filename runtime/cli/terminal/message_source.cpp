@@ -1,5 +1,7 @@
 #include "runtime/cli/terminal/message_source.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -46,10 +48,50 @@ message_source::message_source(const source_options& options) : options_(options
   }
   for (const auto& pair : options_.properties)
     properties_.push_back(split_pair(pair, "--property"));
+  if (options_.is_whole) whole_ = read_whole();
+}
+
+/// The stream takes a failed read of standard input for its end.
+bool message_source::has_failed() const {
+  return input_->bad() || (input_ == &std::cin && std::ferror(stdin) != 0);
+}
+
+std::string message_source::input_name() const {
+  return input_ == &std::cin ? "standard input" : options_.file;
+}
+
+/// Stops at the limit, because the input may be endless.
+std::string message_source::read_whole() {
+  const auto limit = static_cast<std::size_t>(options_.whole_bytes_max);
+  const auto too_large = [&](const std::string& size) {
+    return std::runtime_error(input_name() + " has " + size + " bytes, but a message may have "
+                              + std::to_string(limit)
+                              + "; nothing was sent. For more, raise the brokers' maxMessageSize, "
+                                "and add --set maxMessageSize=BYTES");
+  };
+  std::error_code unknown; // of a pipe
+  if (const auto size = std::filesystem::file_size(options_.file, unknown);
+      input_ == &file_ && !unknown && size > limit)
+    throw too_large(std::to_string(size));
+  std::string body;
+  std::array<char, std::size_t{64} * 1024> piece{};
+  while (*input_ && body.size() <= limit) {
+    input_->read(piece.data(),
+                 static_cast<std::streamsize>(std::min(piece.size(), limit + 1 - body.size())));
+    body.append(piece.data(), static_cast<std::size_t>(input_->gcount()));
+  }
+  if (has_failed())
+    throw std::runtime_error("cannot read " + input_name() + ": "
+                             + std::strerror(errno == 0 ? EIO : errno));
+  if (body.size() > limit) throw too_large("more than " + std::to_string(limit));
+  if (body.empty())
+    throw std::runtime_error(input_name() + " is empty, but a message needs a body");
+  return body;
 }
 
 std::optional<message> message_source::next() {
   if (options_.count > 0 && made_ == options_.count) return std::nullopt;
+  if (options_.is_whole) return made_ == 0 ? std::optional{make(std::move(whole_))} : std::nullopt;
   if (generated_) {
     std::string body = "message " + std::to_string(made_);
     const auto size = static_cast<std::size_t>(options_.size);
@@ -66,10 +108,6 @@ std::optional<message> message_source::next() {
 
 std::optional<std::string> message_source::next_line() {
   std::string line;
-  // The stream takes a failed read of standard input for its end, also within a line.
-  const auto has_failed = [&] {
-    return input_->bad() || (input_ == &std::cin && std::ferror(stdin) != 0);
-  };
   while (std::getline(*input_, line) && !has_failed()) {
     ++lines_;
     if (options_.keep_line_ends && !input_->eof()) line += '\n';
@@ -77,9 +115,8 @@ std::optional<std::string> message_source::next_line() {
     ++skipped_;
   }
   if (has_failed() && errno != EINTR) // which means that the user has stopped the command
-    throw std::runtime_error((input_ == &std::cin ? "standard input" : options_.file)
-                             + " cannot be read after line " + std::to_string(lines_) + ": "
-                             + std::strerror(errno == 0 ? EIO : errno));
+    throw std::runtime_error(input_name() + " cannot be read after line " + std::to_string(lines_)
+                             + ": " + std::strerror(errno == 0 ? EIO : errno));
   return std::nullopt;
 }
 

@@ -25,23 +25,31 @@ struct source_options {
   std::vector<std::string> tag_rules = {}; ///< TAG=REGEX; the first that is found in a line decides
   std::vector<std::string> properties = {}; ///< NAME=VALUE
   std::string deduplication_key = {};       ///< of the first message; the next get KEY#2, KEY#3
+  bool is_whole = false;                    ///< all of the input is one body
+  std::int64_t whole_bytes_max = 0;         ///< of that body
 };
 
-/// Messages, one after the other: the lines of a file, or generated ones.
+/// Messages, one after the other: the lines of a file, a whole file, or generated ones.
 class message_source {
 public:
   /// Throws std::runtime_error when the file cannot be read, std::invalid_argument when a rule or
-  /// property is malformed.
+  /// property is malformed. A whole input is read at once, and also throws if it is empty or too
+  /// large.
   explicit message_source(const source_options& options);
 
   /// nullopt: that was all. Waits for input where the input waits.
   std::optional<message> next();
   /// Messages in all; 0: not known.
-  std::int64_t total() const { return options_.file.empty() ? options_.count : 0; }
+  std::int64_t total() const {
+    return options_.is_whole ? 1 : options_.file.empty() ? options_.count : 0;
+  }
   /// Lines that were empty and are no messages, because a message needs a body.
   std::int64_t skipped() const { return skipped_; }
 
 private:
+  bool has_failed() const;
+  std::string input_name() const;
+  std::string read_whole();
   std::optional<std::string> next_line();
   message make(std::string body);
   std::string tag_of(std::string_view body) const;
@@ -52,6 +60,7 @@ private:
   std::istream* input_ = nullptr;
   std::vector<std::pair<std::string, std::regex>> rules_;
   std::vector<std::pair<std::string, std::string>> properties_;
+  std::string whole_;
   std::int64_t lines_ = 0;
   std::int64_t made_ = 0;
   std::int64_t skipped_ = 0;
