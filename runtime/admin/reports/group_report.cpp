@@ -56,6 +56,15 @@ std::string state_text(const group_summary& group, wall_time_ms now, const lag_d
   return group.members == 0 ? "unused" : "ok";
 }
 
+/// Spring Cloud Stream makes up such a name, which ends with a UUID, for each start of a consumer
+/// that has no group.
+bool is_anonymous_group(const group_name& group) {
+  constexpr std::size_t uuid_digits = 32;
+  const std::string_view name = group.value;
+  const auto ending = name.substr(name.find_last_not_of("0123456789abcdefABCDEF-") + 1);
+  return name.starts_with("anonymous") && ending.size() >= uuid_digits;
+}
+
 std::string alternative_to_consumer(const lane_status* lane) {
   if (lane == nullptr) return ", or delete the group with cafmq group delete";
   if (lane->state == lane_state::handing_over) return " of group " + lane->parent.value;
@@ -153,6 +162,11 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
   const auto own = std::ranges::find(lanes, group.group, &lane_status::group);
   if (own != lanes.end() && !own->problem.empty())
     found.push_back({"lane", printable_line(own->problem), group.lag == 0});
+  else if (group.members == 0 && group.lag > 0 && is_anonymous_group(group.group))
+    found.push_back({"no members",
+                     "it is the anonymous group of a process that has exited, and can keep "
+                     "messages from being deleted; remove it with cafmq group delete",
+                     true});
   else if (group.members == 0 && group.lag > 0)
     found.push_back(
       {"no members", "messages are waiting, and the group has no members; start a consumer"
