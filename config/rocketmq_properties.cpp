@@ -25,6 +25,19 @@ bool looks_like_key(const std::string& text) {
             });
 }
 
+/// Otherwise an operator finds out when the dashboards stay empty.
+void note_metrics_exporter(rocketmq::apache_file& file) {
+  const std::string key = "metricsExporterType";
+  if (!file.has(key)) return;
+  const auto type = rocketmq::lower_case(file.text(key));
+  if (type.empty() || type == "disable") return;
+  const auto port = file.has("metricsPromExporterPort") ? file.text("metricsPromExporterPort") : "";
+  file.note(key, "has no effect; the console's port serves the metrics for Prometheus at /metrics. "
+                 "Add console.listenPort="
+                   + (port.empty() ? "5557" : port)
+                   + " and console.bindAddress: docs/monitoring.md");
+}
+
 /// Adds the faults of the resulting settings, unless their key has one already.
 void add_faults(const rocketmq::apache_file& file, read_settings_result& to) {
   auto faults = file.faults();
@@ -76,6 +89,7 @@ read_properties_result read_properties(std::string_view text, const std::string&
       result.works_only_alone = true;
     }
   }
+  note_metrics_exporter(from);
   for (const auto& key : from.unread_keys())
     if (looks_like_key(key) && !from.text(key).empty()) result.without_effect.push_back(key);
   add_faults(from, result.read);
