@@ -120,10 +120,6 @@ void recover_first_controllers(cluster_layout& site, const std::vector<machine_f
         site.first_controllers.push_back(address.substr(0, address.rfind(':')));
 }
 
-void make_private_folder(const fs::path& folder) {
-  if (fs::create_directories(folder)) fs::permissions(folder, fs::perms::owner_all);
-}
-
 /// It gets its own key and no other.
 void write_machine(const init_options& options, const cluster_layout& layout,
                    const layout_machine& machine, security_folder& keys) {
@@ -133,23 +129,22 @@ void write_machine(const init_options& options, const cluster_layout& layout,
     if (!host.empty() && std::ranges::count(hosts, host) == 0) hosts.push_back(host);
   keys.ensure_node(machine.host, hosts);
   const auto folder = fs::path{options.folder} / machine.host;
-  make_private_folder(folder);
-  make_private_folder(folder / "security" / "nodes");
-  make_private_folder(options.original_of(machine.host, name_server_node).parent_path());
+  keys.make_folder(folder);
+  keys.make_folder(folder / "security" / "nodes");
+  keys.make_folder(options.original_of(machine.host, name_server_node).parent_path());
   for (const auto& name : layout.removed_brokers) {
-    fs::remove(options.file_of(machine.host, name));
-    fs::remove(options.original_of(machine.host, name));
+    keys.remove(options.file_of(machine.host, name));
+    keys.remove(options.original_of(machine.host, name));
   }
   const auto from = node_paths(keys.path(), machine.host);
   const auto to = node_paths(folder / "security", machine.host);
-  keys.write(to.authorities, read_file(from.authorities), readable);
-  keys.write(to.certificate, read_file(from.certificate), readable);
-  keys.write(to.key, read_file(from.key), secret);
-  keys.write(metrics_token_path(folder / "security"), read_file(metrics_token_path(keys.path())),
+  keys.write(to.authorities, keys.read(from.authorities), readable);
+  keys.write(to.certificate, keys.read(from.certificate), readable);
+  keys.write(to.key, keys.read(from.key), secret);
+  keys.write(metrics_token_path(folder / "security"), keys.read(metrics_token_path(keys.path())),
              secret);
   keys.write(folder / "cafmq@.service", unit_text(), readable);
-  keys.write(folder / "install", install_text(layout, machine), readable);
-  fs::permissions(folder / "install", fs::perms::owner_exec, fs::perm_options::add);
+  keys.write(folder / "install", install_text(layout, machine), executable);
 }
 
 /// For a file of another program, whose edits the cluster file cannot hold. Returns a note.
@@ -162,7 +157,7 @@ std::string write_saving_edits(const init_options& options, const fs::path& file
   const auto saved = file.string() + ".previous";
   if (may_be_edited) keys.write(saved, present, secret);
   keys.write(file, text, readable);
-  make_private_folder(original.parent_path());
+  keys.make_folder(original.parent_path());
   keys.write(original, text, readable);
   return may_be_edited
            ? "note: " + file.string() + " was replaced. Your edits, if any, are in " + saved + ".\n"
@@ -174,29 +169,58 @@ std::string write_for_operator(const init_options& options, const site_layouts& 
                                const std::vector<machine_file>& nodes, security_folder& keys) {
   const auto& [layout, second] = sites;
   const auto monitoring = options.own_folder() / "prometheus";
-  fs::create_directories(monitoring);
+  keys.make_folder(monitoring);
   auto notes = write_saving_edits(options, monitoring / "prometheus.yml",
                                   prometheus_text(layout, second), keys);
   notes += write_saving_edits(options, monitoring / "alerts.yml", alerts_text(), keys);
-  keys.write(monitoring / "authority.pem", read_file(keys.path() + "/authority.pem"), readable);
-  keys.write(metrics_token_path(monitoring), read_file(metrics_token_path(keys.path())), secret);
+  keys.write(monitoring / "authority.pem", keys.read(keys.path() + "/authority.pem"), readable);
+  keys.write(metrics_token_path(monitoring), keys.read(metrics_token_path(keys.path())), secret);
   if (const auto file = options.own_folder() / "haproxy.cfg"; layout.balancer.empty())
-    fs::remove(file);
+    keys.remove(file);
   else
     notes +=
       write_saving_edits(options, file, haproxy_text(layout, accepts_proxy_header(nodes)), keys);
   return notes;
 }
 
-/// A host that is listed again counts as an empty machine, and its controller gets a new id. So
-/// only the former layout undoes a mistaken removal. Returns notes.
+bool is_mistyped(const cluster_layout& now, const std::string& host) {
+  return std::ranges::count(now.mistyped_hosts, host) > 0;
+}
+
+/// Deletes what was written for them, and leaves any other file. Returns notes.
+std::string forget_mistyped_hosts(const init_options& options, const cluster_layout& before,
+                                  const cluster_layout& now, security_folder& keys) {
+  std::string notes;
+  for (const auto& host : now.mistyped_hosts) {
+    const auto folder = fs::path{options.folder} / host;
+    const auto security = folder / "security";
+    const auto own = node_paths(keys.path(), host), copies = node_paths(security, host);
+    for (const auto& node : nodes_on(before, *before.machine(host))) {
+      keys.remove(options.file_of(host, node));
+      keys.remove(options.original_of(host, node));
+    }
+    for (const fs::path& file : std::initializer_list<fs::path>{
+           own.certificate, own.key, copies.authorities, copies.certificate, copies.key,
+           metrics_token_path(security), folder / "cafmq@.service", folder / "install"})
+      keys.remove(file);
+    for (const auto& empty : {security / "nodes", security, folder / ".generated", folder})
+      keys.remove_folder_if_empty(empty);
+    notes.append("note: ").append(host).append(
+      " is taken for a typo, and its files are deleted.\n");
+  }
+  return notes;
+}
+
+/// A host that has no successor leaves its work to the others. If it is listed again, it counts as
+/// an empty machine, so only the former layout undoes a mistaken removal. Returns notes.
 std::string save_former_layout(const fs::path& file, const cluster_layout& before,
                                const cluster_layout& now, security_folder& keys) {
   if (before.machines.empty() || now.machines.empty()) return {};
   const auto copy_with = [&](const std::string& host) { return file.string() + ".with-" + host; };
   std::string notes;
   for (const auto& host : before.hosts())
-    if (now.machine(host) == nullptr) keys.write(copy_with(host), read_file(file), readable);
+    if (now.machine(host) == nullptr && !now.successors.contains(host) && !is_mistyped(now, host))
+      keys.write(copy_with(host), read_file(file), readable);
   for (const auto& host : now.hosts())
     if (before.machine(host) == nullptr && fs::exists(copy_with(host)))
       notes.append("note: ")
@@ -233,6 +257,33 @@ bool takes_over(const cluster_layout& before, const cluster_layout& now, const s
             });
 }
 
+/// For a machine that has left `site`.
+std::string steps_without(const init_options& options, const layout_machine& old,
+                          const cluster_layout& site) {
+  const auto successor = site.successors.find(old.host);
+  const auto heir = successor != site.successors.end()
+                      ? *site.machine(successor->second)
+                      : std::ranges::max(site.machines, {}, &layout_machine::controller_id);
+  const auto replace = [&](const std::string& host) {
+    return "  cafmq cluster controller replace " + controller_address({host}) + " "
+           + controller_address(heir) + "\n";
+  };
+  const auto then = "Then" + (site.site.empty() ? "" : ", while site " + site.site + " is active,")
+                    + " replace the controller (if all machines are empty, repeat this command "
+                      "with --rebuild instead):\n";
+  if (!is_mistyped(site, old.host))
+    return (old.controller_id > 0 && site.has_replaced_controller() ? then + replace(old.host) : "")
+           + "Keep the nodes of " + old.host + " stopped, and delete "
+           + (fs::path{options.folder} / old.host).string() + ".\n";
+  // The replacement in which the name was mistyped is still to be done.
+  if (old.controller_id > 0 && heir.controller_id == old.controller_id
+      && !heir.predecessors.empty())
+    return then + replace(heir.predecessors.back().host);
+  if (old.address.empty()) return {};
+  return "Only if you have installed " + old.host + ": keep its nodes stopped"
+         + (old.controller_id > 0 ? ", and replace its controller:\n" + replace(old.host) : ".\n");
+}
+
 std::string steps_text(const init_options& options, const site_layouts& former,
                        const site_layouts& sites, const security_folder& keys) {
   const auto& [first, second] = sites;
@@ -253,20 +304,10 @@ std::string steps_text(const init_options& options, const site_layouts& former,
     text +=
       "Copy each of these folders to its machine, and run its script install as root:\n" + added;
   text += "Operate the cluster with:\n  export CAFMQ_CONFIG=" + keys.path() + "/operator.json\n";
-  for (const auto& old : before.machines) {
-    if (layout.machine(old.host) != nullptr) continue;
-    const auto& site = former.first.machine(old.host) != nullptr ? first : second;
-    if (old.controller_id > 0 && site.has_replaced_controller())
+  for (const auto& old : before.machines)
+    if (layout.machine(old.host) == nullptr)
       text +=
-        "Then" + (site.site.empty() ? "" : ", while site " + site.site + " is active,")
-        + " replace the controller (if all machines are empty, repeat this command with --rebuild "
-          "instead):\n  cafmq cluster controller replace "
-        + controller_address(old) + " "
-        + controller_address(std::ranges::max(site.machines, {}, &layout_machine::controller_id))
-        + "\n";
-    text += "Keep the nodes of " + old.host + " stopped, and delete "
-            + folder_of_machine(old).string() + ".\n";
-  }
+        steps_without(options, old, former.first.machine(old.host) != nullptr ? first : second);
   if (!changed.empty())
     text += "Copy and install these folders again, one machine at a time:\n" + changed;
   if (const auto file = options.own_folder() / "haproxy.cfg"; has_changed(keys, file))
@@ -330,7 +371,7 @@ exit_code init_cluster(const init_options& options) {
              "site. A Java client that lists a stopped name server can fail its first send.\n";
   check_distinct(with_machines_of(layout, second));
   const auto nodes = generate_nodes(file, sites, former, choice);
-  make_private_folder(options.own_folder());
+  keys.make_folder(options.own_folder());
   keys.write(path, !text.empty() && to_text(file) == to_text(stored) ? text : to_text(file),
              secret);
   if (!options.request.is_rebuild) {
@@ -339,7 +380,7 @@ exit_code init_cluster(const init_options& options) {
   }
   if (!second.machines.empty()) keys.write(options.standby_file(), to_text(second), readable);
   keys.write(options.layout_file(), to_text(layout), readable);
-  if (second.machines.empty()) fs::remove(options.standby_file());
+  if (second.machines.empty()) keys.remove(options.standby_file());
   keys.create();
   keys.ensure_operator();
   std::vector<settings> all;
@@ -356,6 +397,9 @@ exit_code init_cluster(const init_options& options) {
     keys.write(options.original_of(one.id.host, one.id.node), one.text, secret);
   }
   notes += write_for_operator(options, sites, nodes, keys);
+  notes += forget_mistyped_hosts(options, before.first, layout, keys);
+  notes += forget_mistyped_hosts(options, before.second, second, keys);
+  keys.commit();
   if (!options.json)
     print(notes + changed_settings_text(former, nodes)
           + changed_layout_text(file, before, sites, options.request)

@@ -11,6 +11,7 @@
 
 namespace cafmq::program {
 
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(former_host, host, controller_id)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(layout_machine, host, address, zone, controller_id)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(layout_broker, name, hosts)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(cluster_layout, id, machines, brokers, balancer, tier)
@@ -70,6 +71,8 @@ void check_layout(const cluster_layout& layout) {
   for (const auto& one : layout.machines) {
     hosts.push_back(one.host);
     if (!one.address.empty()) check_host("address", one.address);
+    for (const auto& earlier : one.predecessors)
+      check_host("predecessors", earlier.host);
     if (!one.zone.empty() && !is_plain_word(one.zone, ".-_", 64))
       refuse_layout("--zones: '" + one.zone + "' cannot be a zone; use letters, digits, . - and _");
     if (one.controller_id > 0 && one.controller_id < INT32_MAX)
@@ -129,11 +132,43 @@ void set_controller(cluster_layout& layout, const std::string& host, std::int64_
   std::ranges::find(layout.machines, host, &layout_machine::host)->controller_id = id;
 }
 
+/// Where no name resolves, an unknown one says nothing.
+bool is_unknown_name(const cluster_layout& layout, const layout_machine& machine) {
+  return machine.address.empty() && std::ranges::any_of(layout.machines, [](const auto& one) {
+           return !one.address.empty();
+         });
+}
+
 void replace_machine(cluster_layout& layout, layout_machine& machine, const std::string& host) {
   for (auto& broker : layout.brokers)
     std::ranges::replace(broker.hosts, machine.host, host);
   layout.successors[machine.host] = host;
-  machine = {host, {}, machine.zone, machine.controller_id == 0 ? 0 : next_controller_id(layout)};
+  auto earlier = machine.predecessors;
+  const auto own = std::ranges::find(earlier, host, &former_host::host);
+  auto id = machine.controller_id;
+  const bool is_unknown = is_unknown_name(layout, machine);
+  // A later replacement of another controller shows that this one was carried out.
+  const auto newest = std::ranges::max(layout.machines, {}, &layout_machine::controller_id);
+  const bool returns =
+    own != earlier.end() && (own->controller_id == 0) == (id == 0)
+    && (id == 0 || id == newest.controller_id)
+    && (id == 0
+        || std::ranges::count(layout.machines, own->controller_id, &layout_machine::controller_id)
+             == 0);
+  if (returns || is_unknown) layout.mistyped_hosts.push_back(machine.host);
+  if (returns) {
+    id = own->controller_id;
+    earlier.erase(own, earlier.end());
+  } else if (is_unknown) {
+    std::ranges::replace(layout.first_controllers, machine.host, host);
+  } else {
+    std::erase_if(earlier, [&](const auto& one) { return one.host == host; });
+    if (earlier.size() >= layout_entries_max) earlier.erase(earlier.begin());
+    earlier.push_back({machine.host, id});
+    if (id != 0) id = next_controller_id(layout);
+  }
+  machine = {host, {}, machine.zone, id, std::move(earlier)};
+  if (!layout.has_replaced_controller()) layout.first_controllers.clear();
 }
 
 void remove_machine(cluster_layout& layout, std::vector<layout_machine>::iterator machine) {
@@ -154,9 +189,13 @@ void set_hosts(cluster_layout& layout, const layout_request& request) {
   const auto is_dropped = [&](const layout_machine& one) {
     return std::ranges::count(hosts, one.host) == 0;
   };
-  std::erase_if(layout.machines, [&](const layout_machine& one) {
+  const auto is_dropped_idle = [&](const layout_machine& one) {
     return is_dropped(one) && one.controller_id == 0 && replicas_on(layout, one.host) == 0;
-  });
+  };
+  for (const auto& one : layout.machines)
+    if (is_dropped_idle(one) && is_unknown_name(layout, one))
+      layout.mistyped_hosts.push_back(one.host);
+  std::erase_if(layout.machines, is_dropped_idle);
   if (!request.is_rebuild && std::ranges::count_if(layout.machines, is_dropped) > 1)
     refuse_layout(
       "--hosts: it lacks several machines of the cluster. Replace one at a time, or the "
@@ -238,6 +277,8 @@ cluster_layout updated(cluster_layout layout, const layout_request& request) {
     for (const auto& host : choose_hosts(layout, layout.controller_hosts()))
       set_controller(layout, host, ++id);
     layout.first_controllers.clear();
+    for (auto& one : layout.machines)
+      one.predecessors.clear();
   }
   layout.balancer = request.balancer;
   if (!request.tier.empty() && !is_tier_location(request.tier))
@@ -298,6 +339,9 @@ std::string to_text(const cluster_layout& layout) {
   if (!layout.removed_brokers.empty()) stored["removed_brokers"] = layout.removed_brokers;
   for (std::size_t i = 0; i < layout.brokers.size(); ++i)
     stored["brokers"][i]["slot"] = layout.brokers[i].slot;
+  for (std::size_t i = 0; i < layout.machines.size(); ++i)
+    if (const auto& earlier = layout.machines[i].predecessors; !earlier.empty())
+      stored["machines"][i]["predecessors"] = earlier;
   return stored.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
@@ -310,6 +354,9 @@ cluster_layout read_layout(const std::string& text, const std::string& file) {
     layout.removed_brokers = stored.value("removed_brokers", layout.removed_brokers);
     for (std::size_t i = 0; i < layout.brokers.size(); ++i)
       layout.brokers[i].slot = stored["brokers"][i].value("slot", static_cast<int>(i));
+    for (std::size_t i = 0; i < layout.machines.size(); ++i)
+      layout.machines[i].predecessors =
+        stored["machines"][i].value("predecessors", std::vector<former_host>{});
     check_layout(layout);
     return layout;
   } catch (const std::exception& problem) {

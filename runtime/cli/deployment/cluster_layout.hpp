@@ -10,11 +10,18 @@ namespace cafmq::program {
 // Which machine runs what in a cluster that `cafmq cluster init` has written. These functions touch
 // no files, and throw command_failed.
 
+/// A host whose replicas and controller another one has taken over.
+struct former_host {
+  std::string host;
+  std::int64_t controller_id = 0;
+};
+
 struct layout_machine {
   std::string host;
   std::string address{}; ///< IPv4; empty: it is not known
   std::string zone{};
-  std::int64_t controller_id = 0; ///< 0: it runs none
+  std::int64_t controller_id = 0;          ///< 0: it runs none
+  std::vector<former_host> predecessors{}; ///< oldest first
 };
 
 struct layout_broker {
@@ -38,6 +45,8 @@ struct cluster_layout {
   std::vector<std::string> removed_brokers{};   ///< machines may still have their services
   /// The new host of each that `updated` has replaced. Not stored.
   std::map<std::string, std::string> successors{};
+  /// Those that `updated` has dropped as mistakes, which were never installed. Not stored.
+  std::vector<std::string> mistyped_hosts{};
 
   std::vector<std::string> hosts() const;
   /// By id.
@@ -71,8 +80,9 @@ struct layout_request {
 bool is_tier_location(const std::string& text);
 
 /// A new host takes the replicas and the controller of a host that is no longer listed; without
-/// one, the others do. A new broker name gets the machines with the fewest replicas, in different
-/// zones if it can.
+/// one, the others do. If the new host has had that place before, or the dropped name never had an
+/// address although others have, that corrects a typo, and no controller gets a new id. A new
+/// broker name gets the machines with the fewest replicas, in different zones if it can.
 cluster_layout updated(cluster_layout layout, const layout_request& request);
 
 /// The same for the second site, which has the broker names, the balancer and the tier of `first`.

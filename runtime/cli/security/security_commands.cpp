@@ -99,8 +99,9 @@ security_choice choice_of(const security_options& options, const std::vector<nod
   return choice;
 }
 
-exit_code print_written(const security_options& options, const security_folder& folder,
+exit_code print_written(const security_options& options, security_folder& folder,
                         const std::string& advice) {
+  folder.commit();
   text_table table{{"file", "result"}};
   for (const auto& [path, result] : folder.written()) {
     if (options.json) print(json_line{}.text("file", path).text("result", result).str() + "\n");
@@ -148,7 +149,6 @@ exit_code init_security(const security_options& options) {
     hosts.insert(hosts.end(), options.hosts.begin(), options.hosts.end());
     return hosts;
   };
-  std::filesystem::create_directories(options.folder);
   folder.create();
   for (const auto& node : nodes)
     folder.ensure_node(node.name, hosts_for(node.values));

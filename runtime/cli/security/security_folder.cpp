@@ -26,8 +26,12 @@ constexpr std::chrono::years authority_lifetime{10};
   throw command_failed(exit_code::failed, path + " cannot be written: " + std::strerror(error));
 }
 
-std::string text_if_there(const std::string& file) {
-  return std::filesystem::exists(file) ? read_file(file) : std::string{};
+std::optional<std::string> text_on_disk(const std::string& file) {
+  return std::filesystem::exists(file) ? std::optional{read_file(file)} : std::nullopt;
+}
+
+std::string canonical_path(const std::string& file) {
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(file));
 }
 
 std::string random_hex(std::size_t bytes) {
@@ -63,11 +67,6 @@ certificate_request node_request(std::vector<std::string> hosts) {
 }
 
 certificate_request operator_request() { return {certificate_kind::client, default_operator_name}; }
-
-certificate_ptr certificate_at(const std::string& file) {
-  const auto all = certificates_in(text_if_there(file));
-  return all.empty() ? nullptr : all.front();
-}
 
 /// Of `path`, or else of its folder. Only root can give files away.
 std::optional<security_folder::owner> present_owner(const std::filesystem::path& path) {
@@ -108,8 +107,8 @@ security_folder::security_folder(const std::string& deployment, std::chrono::day
 void security_folder::create() {
   make_folder(path_);
   make_folder(path_ + "/nodes");
-  if (std::filesystem::exists(path_ + "/authority.pem")) {
-    write(path_ + "/authority.pem", read_file(path_ + "/authority.pem"), secrecy::readable);
+  if (has(path_ + "/authority.pem")) {
+    write(path_ + "/authority.pem", read(path_ + "/authority.pem"), secrecy::readable);
     return;
   }
   if (!node_names().empty())
@@ -130,7 +129,7 @@ void security_folder::ensure_operator() { ensure(operator_paths(path_), operator
 
 std::string security_folder::admin_password() const {
   constexpr std::size_t password_bytes = 16;
-  auto stored = text_if_there(path_ + "/admin-password");
+  auto stored = read(path_ + "/admin-password");
   stored.erase(stored.find_last_not_of("\r\n") + 1);
   return stored.empty() ? random_hex(password_bytes) : stored;
 }
@@ -141,14 +140,14 @@ void security_folder::store_admin_password(const std::string& password) {
 
 void security_folder::ensure_metrics_token() {
   constexpr std::size_t token_bytes = 16;
-  const auto stored = text_if_there(metrics_token_path(path_));
+  const auto stored = read(metrics_token_path(path_));
   write(metrics_token_path(path_), stored.empty() ? random_hex(token_bytes) : stored,
         secrecy::secret);
 }
 
 void security_folder::ensure_console_users(const std::string& name, const std::string& password) {
   const auto file = path_ + "/console-users";
-  if (std::filesystem::exists(file)) return write(file, read_file(file), secrecy::secret);
+  if (has(file)) return write(file, read(file), secrecy::secret);
   constexpr std::size_t salt_bytes = 8;
   const auto memory = std::make_unique<crypt_data>();
   const auto* hash =
@@ -192,24 +191,84 @@ void security_folder::drop_old_authority() {
 }
 
 void security_folder::write(const std::string& file, const std::string& text, secrecy kind) {
-  const mode_t mode = kind == secrecy::secret ? 0600 : 0644;
-  const auto target = std::filesystem::weakly_canonical(std::filesystem::absolute(file));
+  const auto target = canonical_path(file);
   struct stat before {};
   const bool existed = ::stat(target.c_str(), &before) == 0;
-  const bool is_same = existed && read_file(target) == text
-                       && (kind == secrecy::readable || (before.st_mode & ALLPERMS) == mode)
+  mode_t mode = kind == secrecy::secret ? 0600 : existed ? before.st_mode & ALLPERMS : 0644;
+  if (kind == secrecy::executable) mode |= S_IXUSR;
+  const bool is_same = existed && read_file(target) == text && (before.st_mode & ALLPERMS) == mode
                        && (!owner_ || before.st_uid == owner_->user);
-  if (!is_same) {
-    const auto kept = existed && kind == secrecy::readable ? before.st_mode & ALLPERMS : mode;
-    if (const int error =
-          replace_atomically(target, text, kept, owner_ ? owner_ : present_owner(target)))
-      cannot_write(file, error);
+  if (!is_same || changes_.contains(target)) {
+    record(target, text);
+    steps_.emplace_back([=, wanted = owner_] {
+      if (const int error =
+            replace_atomically(target, text, mode, wanted ? wanted : present_owner(target)))
+        cannot_write(file, error);
+    });
   }
+  std::erase_if(written_, [&](const written_file& one) { return one.path == file; });
   written_.push_back({file, is_same ? "unchanged" : existed ? "updated" : "created"});
 }
 
+std::string security_folder::read(const std::string& file) const {
+  const auto known = changes_.find(canonical_path(file));
+  return (known == changes_.end() ? text_on_disk(file) : known->second.after).value_or("");
+}
+
+void security_folder::make_folder(const std::string& folder) {
+  steps_.emplace_back([folder, chosen = owner_] {
+    std::error_code unknown; // mkdir reports the cause
+    std::filesystem::create_directories(std::filesystem::path{folder}.parent_path(), unknown);
+    const auto wanted = chosen ? chosen : present_owner(folder);
+    if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
+        || (wanted && ::chown(folder.c_str(), wanted->user, wanted->group) != 0))
+      cannot_write(folder, errno);
+  });
+}
+
+void security_folder::remove(const std::string& file) {
+  if (!has(file)) return;
+  record(canonical_path(file), std::nullopt);
+  removed_.push_back(file);
+  steps_.emplace_back([file] {
+    if (::unlink(file.c_str()) != 0 && errno != ENOENT) cannot_write(file, errno);
+  });
+}
+
+void security_folder::remove_folder_if_empty(const std::string& folder) {
+  steps_.emplace_back([folder] { ::rmdir(folder.c_str()); });
+}
+
+void security_folder::commit() {
+  for (const auto& [file, change] : changes_)
+    if (text_on_disk(file) != change.before)
+      throw command_failed(exit_code::failed,
+                           file
+                             + " has changed meanwhile, so nothing was written; run the "
+                               "command again");
+  for (const auto& step : std::exchange(steps_, {}))
+    step();
+  changes_.clear();
+}
+
+bool security_folder::has(const std::string& file) const {
+  const auto known = changes_.find(canonical_path(file));
+  return known == changes_.end() ? std::filesystem::exists(file) : known->second.after.has_value();
+}
+
+void security_folder::record(const std::string& file, std::optional<std::string> text) {
+  const auto [known, is_new] = changes_.try_emplace(file);
+  if (is_new) known->second.before = text_on_disk(file);
+  known->second.after = std::move(text);
+}
+
+certificate_ptr security_folder::certificate_at(const std::string& file) const {
+  const auto all = certificates_in(read(file));
+  return all.empty() ? nullptr : all.front();
+}
+
 std::vector<certificate_ptr> security_folder::authorities() const {
-  auto all = certificates_in(text_if_there(path_ + "/authority.pem"));
+  auto all = certificates_in(read(path_ + "/authority.pem"));
   if (all.empty())
     throw command_failed(
       exit_code::wrong_use,
@@ -221,7 +280,7 @@ std::vector<certificate_ptr> security_folder::authorities() const {
 
 certified_key security_folder::signer() const {
   const auto trusted = authorities();
-  const auto key = private_key_in(text_if_there(path_ + "/authority.key"));
+  const auto key = private_key_in(read(path_ + "/authority.key"));
   for (const auto& authority : trusted)
     if (key && is_key_of(*key, *authority)) return {authority, key};
   throw command_failed(exit_code::failed,
@@ -239,16 +298,9 @@ std::vector<std::string> security_folder::node_names() const {
   return names;
 }
 
-void security_folder::make_folder(const std::string& folder) const {
-  const auto wanted = owner_ ? owner_ : present_owner(folder);
-  if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
-      || (wanted && ::chown(folder.c_str(), wanted->user, wanted->group) != 0))
-    cannot_write(folder, errno);
-}
-
 void security_folder::ensure(const certificate_paths& paths, certificate_request request) {
   const auto present = certificate_at(paths.certificate);
-  const auto key_text = text_if_there(paths.key);
+  const auto key_text = read(paths.key);
   const auto key = private_key_in(key_text);
   const bool is_valid =
     present && key && is_key_of(*key, *present) && expiry_of(*present) > system_wall_clock()()
@@ -258,7 +310,7 @@ void security_folder::ensure(const certificate_paths& paths, certificate_request
                            [&](const auto& host) { return is_for_host(*present, host); });
   if (!is_valid) return issue(paths, std::move(request));
   write(paths.key, key_text, secrecy::secret); // corrects mode and owner
-  write(paths.certificate, read_file(paths.certificate), secrecy::readable);
+  write(paths.certificate, read(paths.certificate), secrecy::readable);
 }
 
 /// Keeps the hosts of the certificate that it replaces.

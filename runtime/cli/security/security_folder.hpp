@@ -2,6 +2,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <sys/types.h>
@@ -14,8 +16,9 @@ namespace cafmq::program {
 
 /// The folder `security` of a deployment: its authority, certificates and admin password.
 ///
-/// Each file is replaced atomically, and a repeated command completes an interrupted one. All
-/// functions throw command_failed.
+/// Changes are only recorded, until `commit` carries them out in their order. Each file is replaced
+/// atomically, and a repeated command completes an interrupted one. All functions throw
+/// command_failed.
 class security_folder {
 public:
   struct owner {
@@ -26,7 +29,7 @@ public:
     std::string path;
     const char* result = ""; ///< created, updated or unchanged
   };
-  enum class secrecy : std::uint8_t { readable, secret };
+  enum class secrecy : std::uint8_t { readable, executable, secret };
 
   /// Without `new_owner`, a replaced file keeps its owner, and a new one gets that of its folder.
   security_folder(const std::string& deployment, std::chrono::days lifetime,
@@ -35,6 +38,10 @@ public:
   /// Absolute.
   const std::string& path() const { return path_; }
   const std::vector<written_file>& written() const { return written_; }
+  const std::vector<std::string>& removed() const { return removed_; }
+
+  /// Refuses, and changes nothing, if a file is no longer as it was when its change was recorded.
+  void commit();
 
   /// Creates the folder and its authority if there is none.
   void create();
@@ -58,12 +65,24 @@ public:
 
   /// For any file of the deployment. A secret gets mode 600.
   void write(const std::string& file, const std::string& text, secrecy kind);
+  /// With the recorded changes; empty if it is missing.
+  std::string read(const std::string& file) const;
+  /// With mode 700, and the missing folders above it.
+  void make_folder(const std::string& folder);
+  void remove(const std::string& file);
+  void remove_folder_if_empty(const std::string& folder);
 
 private:
+  struct file_change {
+    std::optional<std::string> before, after; ///< nothing: it is missing
+  };
+
+  bool has(const std::string& file) const;
+  void record(const std::string& file, std::optional<std::string> text);
+  certificate_ptr certificate_at(const std::string& file) const;
   std::vector<certificate_ptr> authorities() const;
   certified_key signer() const;
   std::vector<std::string> node_names() const;
-  void make_folder(const std::string& folder) const;
   void ensure(const certificate_paths& paths, certificate_request request);
   void issue(const certificate_paths& paths, certificate_request request);
 
@@ -71,6 +90,9 @@ private:
   std::chrono::days lifetime_;
   std::optional<owner> owner_;
   std::vector<written_file> written_;
+  std::vector<std::string> removed_;
+  std::map<std::string, file_change> changes_; ///< by canonical path
+  std::vector<std::function<void()>> steps_;
 };
 
 /// The settings of operators and of the admin user for the nodes `all`, the admin's password, and
