@@ -3,6 +3,7 @@
 #include <cassert>
 
 #include "actors/controller/controller_state_actor.hpp"
+#include "actors/controller/controller_store.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/countdown.hpp"
@@ -15,7 +16,6 @@ namespace cafmq::controlling {
 
 namespace {
 
-constexpr const char* generation_file = "generation";
 constexpr std::chrono::milliseconds redial_interval{200};
 constexpr std::chrono::seconds inquiry_limit{2};
 constexpr std::size_t set_size_max = 9;
@@ -149,10 +149,8 @@ caf::error start_node(controller_pointer self) {
     state.nonce = state.parts->random() | 1U;
     return {};
   }
-  if (generation.number > 0 && !state.agreed.restore(generation.table))
-    return make_error(errc::store_corrupt, "the table of the former controllers is unreadable");
   state.disk.emplace(state.parts->disk, generation.journal_name());
-  if (const auto opened = state.disk->open(); !opened) return opened.error();
+  if (auto problem = open_journal(generation, *state.disk, state.agreed)) return problem;
   const auto send = [=](std::uint64_t to, std::string letter) {
     const auto& now = self->state.generation;
     // Nobody may get a snapshot from after the last command, which it does not contain.
@@ -265,19 +263,8 @@ std::string why_no_member(const controller_state& state) {
 
 caf::error open_generation(controller_pointer self) {
   auto& state = self->state;
-  auto& directory = state.parts->disk;
-  if (const auto locked = directory.lock(); !locked) return locked.error();
-  const auto text = directory.read_small(generation_file);
-  if (!text) return text.error();
-  const auto first_journal = directory.read_small(controller_generation{}.journal_name());
-  if (!first_journal) return first_journal.error();
-  state.config.joins &= !first_journal->has_value(); // it is a member already
-  const auto stored = *text ? read_generation(**text) : configured_generation(state.config);
-  if (!stored)
-    return make_error(
-      errc::store_corrupt,
-      "the file generation in " + directory.description()
-        + " is corrupt; delete it, and set controllerJoin=true to get it from the others");
+  const auto stored = load_generation(state.parts->disk, state.config);
+  if (!stored) return stored.error();
   state.generation = *stored;
   return start_node(self);
 }

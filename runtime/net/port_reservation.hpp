@@ -15,6 +15,9 @@ public:
   /// address is not of this machine.
   static caf::expected<port_reservation> make(const std::string& bind_address, std::uint16_t port);
 
+  /// Whether `make` fails only because a process has that port.
+  static bool is_in_use(const std::string& bind_address, std::uint16_t port);
+
   port_reservation(port_reservation&& other) noexcept;
   port_reservation& operator=(port_reservation&& other) noexcept;
   ~port_reservation();

@@ -17,7 +17,6 @@
 #include "actors/broker/lag/lag_monitor_actor.hpp"
 #include "actors/broker/light/light_queues_actor.hpp"
 #include "actors/broker/message_queue/message_queue_actor.hpp"
-#include "actors/broker/metadata_store/checked_files.hpp"
 #include "actors/broker/metadata_store/metadata_store_actor.hpp"
 #include "actors/broker/producer_group/producer_group_actor.hpp"
 #include "actors/broker/protocol/retention_messages.hpp"
@@ -30,7 +29,6 @@
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/store/cold_reader_actor.hpp"
 #include "actors/broker/store/commit_log_actor.hpp"
-#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/sealed/retention_policy.hpp"
 #include "actors/broker/store/tier/catalog_records.hpp"
@@ -272,16 +270,6 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
   to.home = from.home;
 }
 
-caf::error check_key_index(const metadata_tables& tables, const store_config& config) {
-  if (config.message_index_enable) return {};
-  const auto compacted = tables.policies().compacted;
-  if (compacted.empty()) return {};
-  return make_error(errc::config_invalid,
-                    "messageIndexEnable is false, but topic " + compacted.begin()->value
-                      + " is compacted, and needs the key index; remove that setting, and the "
-                        "broker builds the index when it starts");
-}
-
 void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
   to.has_messages = [view] { return view->has_messages(); };
   to.tier_grant = [view] { return delete_grant_text(view->tier().catalog()->lineages); };
@@ -335,26 +323,16 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
   configured.broker = config;
   configured.sections.insert("broker");
   ports.configured = configured;
-  const auto repaired_files = std::make_shared<std::int64_t>(0); // they are read only here
-  ports.metadata = with_checksums(ports.metadata, [=] { ++*repaired_files; });
-  auto stored = load_overlay(ports.metadata, configured);
-  if (!stored) return stored.error();
-  const auto in_force = stored->overlay.in_force().broker;
-  auto opened = open_store(in_force, ports);
+  auto opened = open_broker_store(configured, ports);
   if (!opened) return opened.error();
-  const std::shared_ptr<message_store> store = std::move(*opened);
-  auto loaded = read_metadata(ports, *store, stored->has_file);
-  if (!loaded) return loaded.error();
-  store->contents()->integrity->repaired_files += *repaired_files + std::ssize(loaded->remarks);
-  if (auto refused = check_key_index(loaded->tables, in_force.store)) {
-    static_cast<void>(store->close()); // or the next start checks the store
-    return refused;
-  }
-  const auto is_new = loaded->identity.id.empty();
-  if (is_new) loaded->identity = new_identity(ports);
-  note_machine_run(ports.metadata, loaded->identity, ports.machine_run, past_of(*store, in_force));
+  const auto store = opened->store;
+  auto& loaded = opened->metadata;
+  const auto in_force = opened->settings.overlay.in_force().broker;
+  const auto is_new = loaded.identity.id.empty();
+  if (is_new) loaded.identity = new_identity(ports);
+  note_machine_run(ports.metadata, loaded.identity, ports.machine_run, past_of(*store, in_force));
   // From here on nothing fails.
-  auto metadata = open_metadata(std::move(*loaded), *store, in_force);
+  auto metadata = open_metadata(std::move(loaded), *store, in_force);
   metadata.is_new_identity = is_new;
   broker_assembly made;
   auto time = ports.clock();
@@ -371,7 +349,8 @@ broker_assembly::make(caf::actor_system& system, const broker_config& config, br
                      time);
   made.live_ = std::make_shared<live_config>(in_force);
   made.settings_actor_ = spawn_settings_actor(
-    system, ports.where, {std::move(*stored), ports.metadata, made.live_, ports.on_change});
+    system, ports.where,
+    {std::move(opened->settings), ports.metadata, made.live_, ports.on_change});
   made.start(system, store, metadata, ports);
   return made;
 }

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "actors/broker/metadata_store/settings_actor.hpp"
+#include "actors/broker/metadata_store/checked_files.hpp"
+#include "actors/broker/store/integrity/store_integrity.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/support/log.hpp"
 #include "config/planted_bug.hpp"
@@ -11,13 +12,15 @@
 
 namespace cafmq {
 
-caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& config,
-                                                         const broker_ports& ports) {
+namespace {
+
+caf::expected<std::unique_ptr<message_store>>
+open_store(const broker_config& config, const broker_ports& ports, store_writer writer) {
   store_host host;
   parse_ipv4(config.broker_ip1, host.address);
   host.port = ports.port;
-  auto opened = message_store::open(ports.store, config.store, host, ports.process, ports.clock(),
-                                    store_writer::open);
+  auto opened =
+    message_store::open(ports.store, config.store, host, ports.process, ports.clock(), writer);
   if (opened && config.slave_read_enable) {
     const auto kept_in_memory = machine_memory() / 100 * config.access_message_in_memory_max_ratio;
     (*opened)->send_old_reads_to(config.which_broker_when_consume_slowly,
@@ -26,6 +29,7 @@ caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& co
   return opened;
 }
 
+/// Checks the files against the store's manifest, and has `ports.metadata` list new ones there.
 caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
                                              bool has_changed_settings) {
   auto loaded = load_metadata(ports.metadata);
@@ -50,6 +54,39 @@ caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_
     return written;
   };
   return loaded;
+}
+
+caf::error check_key_index(const metadata_tables& tables, const store_config& config) {
+  if (config.message_index_enable) return {};
+  const auto compacted = tables.policies().compacted;
+  if (compacted.empty()) return {};
+  return make_error(errc::config_invalid,
+                    "messageIndexEnable is false, but topic " + compacted.begin()->value
+                      + " is compacted, and needs the key index; remove that setting, and the "
+                        "broker builds the index when it starts");
+}
+
+} // namespace
+
+caf::expected<opened_broker_store> open_broker_store(const settings& configured,
+                                                     broker_ports& ports, store_writer writer) {
+  const auto repaired_files = std::make_shared<std::int64_t>(0); // they are read only here
+  ports.metadata = with_checksums(ports.metadata, [=] { ++*repaired_files; });
+  auto stored = load_overlay(ports.metadata, configured);
+  if (!stored) return stored.error();
+  const auto in_force = stored->overlay.in_force().broker;
+  auto opened = open_store(in_force, ports, writer);
+  if (!opened) return opened.error();
+  const std::shared_ptr<message_store> store = std::move(*opened);
+  auto loaded = read_metadata(ports, *store, stored->has_file);
+  if (!loaded) return loaded.error();
+  store->contents()->integrity->repaired_files += *repaired_files + std::ssize(loaded->remarks);
+  if (auto refused = check_key_index(loaded->tables, in_force.store)) {
+    // Or the next start checks the store.
+    if (writer != store_writer::other) static_cast<void>(store->close());
+    return refused;
+  }
+  return opened_broker_store{std::move(*stored), store, std::move(*loaded)};
 }
 
 store_past past_of(const message_store& store, const broker_config& config) {

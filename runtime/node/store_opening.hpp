@@ -4,17 +4,22 @@
 #include <memory>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
+#include "actors/broker/store/message_store.hpp"
 #include "runtime/node/broker_assembly.hpp"
 
 namespace cafmq {
 
-/// The store of a broker that does not know yet whether it is the master.
-caf::expected<std::unique_ptr<message_store>> open_store(const broker_config& config,
-                                                         const broker_ports& ports);
+struct opened_broker_store {
+  stored_overlay settings;
+  std::shared_ptr<message_store> store;
+  loaded_metadata metadata;
+};
 
-/// Checks the files against the store's manifest, and has `ports.metadata` list new ones there.
-caf::expected<loaded_metadata> read_metadata(broker_ports& ports, const message_store& store,
-                                             bool has_changed_settings);
+/// All steps by which a broker's store can refuse a start. Afterwards `ports.metadata` uses
+/// checksums, and lists new files in the store's manifest.
+caf::expected<opened_broker_store> open_broker_store(const settings& configured,
+                                                     broker_ports& ports,
+                                                     store_writer writer = store_writer::open);
 
 store_past past_of(const message_store& store, const broker_config& config);
 

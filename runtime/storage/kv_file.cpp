@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "messages/errors.hpp"
-#include "runtime/storage/metadata_directory.hpp"
 #include "runtime/system/private_files.hpp"
 
 namespace cafmq {
@@ -37,10 +36,11 @@ std::string site_path_of(const node_config& config) {
   return path.empty() ? beside_controller(config, "nameServer.site") : path + ".site";
 }
 
-caf::expected<kv_storage> open_kv_file(const std::string& path) {
+caf::expected<kv_storage> open_kv_file(const std::string& path, file_repair repair) {
   if (path.empty()) return kv_storage{};
-  for (const auto* suffix : {"", ".bak"}) // a foreign file stays as it is
-    std::ignore = make_private(path + suffix);
+  if (repair == file_repair::allowed)
+    for (const auto* suffix : {"", ".bak"}) // a foreign file stays as it is
+      std::ignore = make_private(path + suffix);
   const std::filesystem::path place{path};
   const auto files = files_in_directory(place.has_parent_path() ? place.parent_path() : ".");
   const auto name = place.filename().string();

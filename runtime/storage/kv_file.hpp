@@ -5,6 +5,7 @@
 
 #include "actors/name_server/kv_table.hpp"
 #include "config/node_config.hpp"
+#include "runtime/storage/metadata_directory.hpp"
 
 namespace cafmq {
 
@@ -16,6 +17,7 @@ std::string site_path_of(const node_config& config);
 
 /// Reads the file, or its .bak where it is missing. Nothing is created before the first change.
 /// Errors: io_error, store_corrupt.
-caf::expected<kv_storage> open_kv_file(const std::string& path);
+caf::expected<kv_storage> open_kv_file(const std::string& path,
+                                       file_repair repair = file_repair::allowed);
 
 } // namespace cafmq

@@ -87,9 +87,11 @@ caf::expected<std::optional<std::string>> read_whole_file(const std::string& pat
   }
 }
 
-caf::expected<std::optional<secret_file>> read_secret_file(const std::string& path) {
-  for (const auto* suffix : {"", ".bak", ".tmp"}) // it fails for a missing or a foreign file
-    static_cast<void>(::chmod((path + suffix).c_str(), private_file_mode));
+caf::expected<std::optional<secret_file>> read_secret_file(const std::string& path,
+                                                           file_repair repair) {
+  if (repair == file_repair::allowed)
+    for (const auto* suffix : {"", ".bak", ".tmp"}) // it fails for a missing or a foreign file
+      static_cast<void>(::chmod((path + suffix).c_str(), private_file_mode));
   for (const auto& name : {path, path + ".bak"}) {
     auto found = read_whole_file(name);
     if (!found) return found.error();
@@ -148,6 +150,12 @@ metadata_files files_in_directory(const std::string& directory) {
 
 metadata_files files_of_store(const std::string& root) {
   return files_on_disk(root + "/config", std::make_shared<disk_reserve>(root));
+}
+
+metadata_files without_changes(metadata_files files) {
+  files.replace = [](const std::string&, const std::string&) { return caf::expected<void>{}; };
+  files.set_aside = [](const std::string&) {};
+  return files;
 }
 
 metadata_files files_in_memory() {

@@ -118,6 +118,7 @@ caf::expected<void> message_store::start(const std::string& abort_text, wall_tim
   const auto exit = is_clean ? last_exit::clean : last_exit::crash;
   auto checkpoint = load_checkpoint(directory);
   if (!checkpoint) return checkpoint.error();
+  if (writer == store_writer::other) return caf::unit;
   if (is_restored_) checkpoint->synced_end = {}; // the log may have been copied first
   checkpoint_ = *checkpoint;
   // A recovery changes files. If it is cut short, the next start may not take them for complete.

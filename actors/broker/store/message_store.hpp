@@ -45,6 +45,7 @@ class store_scan;
 enum class store_writer : std::uint8_t {
   master, ///< it goes on at once
   open,   ///< it is not known yet: `lead` or `begin_copy` say so
+  other,  ///< another process: the files are only checked, and the store cannot be used
 };
 
 /// The address that stands in records and message ids.

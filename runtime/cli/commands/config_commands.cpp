@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <memory>
 
 #include "config/config_reader.hpp"
@@ -6,7 +7,9 @@
 #include "config/settings_overlay.hpp"
 #include "runtime/cli/command.hpp"
 #include "runtime/format/json_line.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
+#include "runtime/node/start_check.hpp"
 
 namespace cafmq::program {
 
@@ -16,6 +19,7 @@ struct config_options {
   std::string file;
   std::vector<std::string> overrides;
   bool json = false;
+  bool only_syntax = false;
 };
 
 read_settings_result read(const config_options& options) {
@@ -26,8 +30,23 @@ read_settings_result read(const config_options& options) {
   return override_settings(std::move(every_role), options.overrides);
 }
 
+/// Adds what would stop the start, and prints the notes.
+void try_start(const config_options& options, read_settings_result& to) {
+  const auto& values = to.values;
+  if (roles_text(values).empty() && !values.has("client"))
+    to.faults.push_back({options.file, "",
+                         "has no section namesrv, broker or controller, so there is nothing to run",
+                         ""});
+  for (const auto& found : check_start(values))
+    if (found.weight == finding::severity::fault)
+      to.faults.push_back({options.file, "", found.text, ""});
+    else
+      std::fputs(("cafmq: note: " + printable_line(found.text) + "\n").c_str(), stderr);
+}
+
 exit_code check_file(const config_options& options) {
   auto result = read(options);
+  if (result.faults.empty() && !options.only_syntax) try_start(options, result);
   if (options.json) {
     for (const auto& fault : result.faults)
       print(json_line{}
@@ -90,9 +109,13 @@ void add_config_commands(CLI::App& app, action& chosen) {
   auto options = std::make_shared<config_options>();
 
   auto* check =
-    config->add_subcommand("check", "List all errors in a configuration file, with line numbers");
-  check->footer("It does not open the certificates and folders that the file names. On the node's "
-                "machine, cafmq doctor --node FILE checks those.");
+    config->add_subcommand("check", "List all that would stop a node from starting with a file");
+  check->footer(
+    "It also tries the certificates, users, stores, log file and ports, and changes nothing. Run "
+    "it on the node's machine, as its user and in its directory. The node may be running.\n"
+    "Exits with 2 if the node would refuse to start.");
+  check->add_flag("--syntax-only", options->only_syntax,
+                  "Check only the keys and values, as for a file of another machine");
   check->add_option("FILE", options->file, "The file; - is standard input")->required();
   add_set(*check, *options);
   check->add_flag("--json", options->json, "JSON for scripts: one object per error");

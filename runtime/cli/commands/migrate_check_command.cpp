@@ -8,6 +8,7 @@
 #include "runtime/cli/rocketmq_options.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
+#include "runtime/node/start_check.hpp"
 #include "runtime/storage/apache_store.hpp"
 
 namespace cafmq::program {
@@ -40,9 +41,8 @@ public:
           + "\n");
   }
 
-  void add_store(const broker_config& broker, const rocketmq::store_setup& setup) {
-    for (const auto& list : {check_apache_store(broker, setup),
-                             apache_store_remarks(broker.store.store_path_root_dir)})
+  void add_findings(const std::vector<finding>& of_start, const broker_config& broker) {
+    for (const auto& list : {of_start, apache_store_remarks(broker.store.store_path_root_dir)})
       for (const auto& found : list)
         add(found.weight == finding::severity::fault ? "refused" : "differs",
             {"", "", found.text, ""});
@@ -86,7 +86,10 @@ exit_code check_configuration(const migrate_check_options& options) {
                 "is missing, so this broker could not work with other nodes. List the machines of "
                 "all brokers, name servers and controllers, or set clusterTlsMode",
                 ""});
-  if (values.has("broker")) report.add_store(values.broker, found.store);
+  if (found.read.faults.empty())
+    report.add_findings(check_start(values, found.store), values.broker);
+  else if (values.has("broker"))
+    report.add_findings(check_apache_store(values.broker, found.store), values.broker);
   const auto& root = values.broker.store.store_path_root_dir;
   const bool is_new = values.has("broker") && segment_bytes_in(root + "/commitlog") == 0
                       && (found.store.commit_log_directory.empty()
@@ -95,8 +98,22 @@ exit_code check_configuration(const migrate_check_options& options) {
                        + (is_new ? ", with an empty store in " + root : ""));
 }
 
+/// The size of a file with a number as its name, below `folder`; 0 if there is none.
+std::int64_t first_file_bytes(const std::string& folder) {
+  std::error_code unknown;
+  for (std::filesystem::recursive_directory_iterator one{folder, unknown}, end;
+       !unknown && one != end; one.increment(unknown))
+    if (one->is_regular_file(unknown) && one->file_size(unknown) > 0
+        && one->path().filename().string().find_first_not_of("0123456789") == std::string::npos)
+      return static_cast<std::int64_t>(one->file_size(unknown));
+  return 0;
+}
+
 exit_code check_store_alone(const migrate_check_options& options) {
-  broker_config broker;
+  auto values = standalone_settings();
+  values.sections = {"namesrv", "broker", "store"};
+  values.name_server.listen_port = values.broker.listen_port = 0;
+  auto& broker = values.broker;
   broker.store.store_path_root_dir = options.path;
   broker.authentication_enabled = true; // so that users are tried, if there are any
   migration_report report{options.json};
@@ -110,8 +127,24 @@ exit_code check_store_alone(const migrate_check_options& options) {
     throw command_failed(exit_code::wrong_use,
                          options.path
                            + " holds no store; name a storePathRootDir, or a broker.conf");
-  report.add_store(broker, {});
-  return report.finish("CafMQ can open this store");
+  if (const auto queue_bytes = first_file_bytes(options.path + "/consumequeue");
+      queue_bytes != 0 && queue_bytes != broker.store.mapped_file_size_consume_queue) {
+    broker.store.mapped_file_size_consume_queue = queue_bytes;
+    report.add("setting",
+               {"", "store.mappedFileSizeConsumeQueue", std::to_string(queue_bytes), ""});
+  }
+  const auto index_bytes = first_file_bytes(options.path + "/index");
+  constexpr std::int64_t default_index_bytes = 420'000'040;
+  if (index_bytes == 0 || index_bytes == default_index_bytes) {
+    report.add_findings(check_start(values), broker);
+    return report.finish("CafMQ can open this store");
+  }
+  report.add("differs", {"", "",
+                         "the index needs the maxHashSlotNum and maxIndexNum of its broker, so the "
+                         "start was not tried; check the broker.conf instead",
+                         ""});
+  report.add_findings(check_apache_store(broker, {}), broker);
+  return report.finish("CafMQ can read the formats of this store");
 }
 
 exit_code check_anything(const migrate_check_options& options) {

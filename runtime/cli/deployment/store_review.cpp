@@ -10,8 +10,8 @@
 #include "messages/errors.hpp"
 #include "runtime/backup/record_check.hpp"
 #include "runtime/cli/deployment/definition_review.hpp"
-#include "runtime/storage/memory_directory.hpp"
 #include "runtime/storage/metadata_directory.hpp"
+#include "runtime/storage/trial_directory.hpp"
 
 namespace cafmq::program {
 
@@ -34,8 +34,7 @@ std::string problem_of_log(const std::string& root, wall_time_ms now) {
 
 caf::expected<metadata_tables> read_definitions(const std::string& root) {
   std::string unreadable;
-  auto files = files_in_directory(root + "/config");
-  files.replace = [](const std::string&, const std::string&) { return caf::expected<void>{}; };
+  auto files = without_changes(files_in_directory(root + "/config"));
   files.set_aside = [&](const std::string& name) {
     unreadable += (unreadable.empty() ? "config/" : ", config/") + name;
   };
@@ -45,23 +44,11 @@ caf::expected<metadata_tables> read_definitions(const std::string& root) {
   return std::move(loaded->tables);
 }
 
-/// Errors name the directory that it stands for.
-class directory_copy : public memory_directory {
-public:
-  explicit directory_copy(std::string original) : original_(std::move(original)) {}
-  std::string description() const override { return original_; }
-
-private:
-  std::string original_;
-};
-
-/// Opening a journal rewrites it, so this opens a copy.
+/// Opening a journal rewrites it.
 std::string problem_of_journal(const std::string& root) {
-  const auto text = read_whole_file(root + "/journal");
-  if (!text) return sentence(text.error());
-  if (!*text) return {};
-  directory_copy copy{root};
-  if (const auto done = copy.write_small("journal", **text); !done) return sentence(done.error());
+  std::error_code unknown; // then opening it says why
+  if (!std::filesystem::exists(root + "/journal", unknown) && !unknown) return {};
+  trial_directory copy{root, {.checks_write_access = false}};
   raft_disk disk{copy};
   if (const auto opened = disk.open(); !opened) return sentence(opened.error());
   const auto& snapshot = disk.memory().image;
