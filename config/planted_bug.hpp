@@ -82,6 +82,7 @@ enum class bug : std::uint8_t {
   start_group_on_one_broker, ///< a broker does not learn of groups that have joined only others
   store_sdk_retry,           ///< the retry of a gRPC SDK is stored again
   forget_keys_at_start,      ///< a start does not read the deduplication keys from the log
+  ignore_referrals,          ///< a key is not looked for at the brokers that its home names
   skip_former_homes,         ///< after a change of brokers, a key is not looked for at the others
   keep_expired_key,          ///< a deduplication key counts after its window
   keep_recalled_key,         ///< a recalled timer keeps its deduplication key

@@ -45,6 +45,7 @@ struct local_send : send_batch {
 
   std::chrono::seconds key_window{0}; ///< for how long its topic deduplicates; 0: it does not
   bool lists_messages = false;        ///< the receipt has `messages` in any case
+  bool only_lists_referrals = false;  ///< with `only_finds`: no copy is looked for
   /// Why the broker accepts no new message. Those that it has stored still get their receipts.
   caf::error refusal{};
   /// Whether other brokers may have to store it, or may have stored it before.

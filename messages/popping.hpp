@@ -143,6 +143,8 @@ struct reclaim_popped {
   client_id client;
   topic_name topic;                    ///< the group's retry topic counts, too
   std::vector<pop_receipt> receipts{}; ///< these stay as they are: the proxy renews them
+  /// The proxy stops. The client's pops of all topics end, and it keeps its messages.
+  bool only_ends_pops = false;
 };
 CAFMQ_WIRE(reclaim_popped)
 

@@ -13,6 +13,9 @@
 
 namespace cafmq {
 
+/// A batch without messages, which asks whether sends would get through: master_probe.hpp.
+enum class probe_kind : std::uint8_t { none, ping, masters };
+
 /// Messages for one queue, sent by a producer: one or many, stored contiguously and in order, or
 /// not at all. `drafts` is a run of records in commit-log layout (messages/codec/record.hpp) with
 /// this topic and queue id, in which the broker fills in body CRC, queue offset, log position,
@@ -54,6 +57,11 @@ struct send_batch {
   std::int64_t key_layout = 0;
   /// Nothing is stored. The receipt lists each message, and says which ones are repeats.
   bool only_finds = false;
+  broker_name searcher{}; ///< with `only_finds`: the broker that is about to store the messages
+  /// With `only_finds`: a referral to `searcher` is logged for each key that is not found, and the
+  /// response waits until that is as safe as a send.
+  bool logs_referrals = false;
+  probe_kind probe = probe_kind::none;
 };
 CAFMQ_WIRE(send_batch)
 

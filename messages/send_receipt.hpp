@@ -35,6 +35,8 @@ struct stored_message {
   std::uint8_t problem = 0;
   std::uint8_t problem_reason = 0;
   std::string problem_text{};
+  /// From the home of a key that was searched in vain: the brokers that may have stored it.
+  std::vector<broker_name> referrals{};
 };
 CAFMQ_WIRE(stored_message)
 

@@ -178,12 +178,10 @@ master_state broker_relay::state_of(const broker_route& broker) {
   if (!link.has_open_ping && time - link.pinged_at >= ping_interval) {
     link.pinged_at = time;
     link.has_open_ping = true;
-    auto ping = master_probe({});
-    ping.only_finds = true;
     const auto take = [weak = std::weak_ptr{found->second}](const auto&) {
       if (const auto pinged = weak.lock()) pinged->has_open_ping = false;
     };
-    make_request(session_, link.broker, caf::infinite, std::move(ping)).then(take, take);
+    make_request(session_, link.broker, caf::infinite, master_ping()).then(take, take);
   }
   if (!link.avoided_until || time - *link.avoided_until > retried_for) return master_state::serving;
   return time <= *link.avoided_until ? master_state::avoided : master_state::returned;

@@ -16,8 +16,8 @@ namespace cafmq {
 /// The message group of a message, or else its lite topic. Empty: it has neither.
 std::string_view order_key_in(std::string_view properties);
 
-/// The `java_hash` by which a message without a message group gets its broker on a topic that
-/// deduplicates: that of its key. A message that cancels a timer follows that timer.
+/// The `java_hash` by which a message's deduplication key gets its home. A message that cancels a
+/// timer follows that timer.
 std::int32_t home_hash_of(std::string_view properties);
 
 /// The queues over which message groups and lite topics are spread.

@@ -150,7 +150,7 @@ access_needs needs_of(const pull_messages& x) {
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
 access_needs needs_of(const reclaim_popped& x) {
-  if (x.topic.value.empty()) return on_group(x.group, may_subscribe);
+  if (x.only_ends_pops) return on_group(x.group, may_subscribe);
   return consumer_needs(x.group, x.topic, may_subscribe);
 }
 access_needs needs_of(const sync_lite_topics& x) {

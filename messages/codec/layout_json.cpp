@@ -19,6 +19,7 @@ std::string encode_layout_record(const layout_record& record) {
     {"broker", record.broker},    {"topicCreated", record.topic_created},   {"shares", shares},
     {"agreed", record.is_agreed}, {"hash", record.has_former_hash ? 1 : 2}, {"barriers", barriers}};
   if (record.keys_until > 0) all["keysUntil"] = record.keys_until;
+  if (record.site_generation > 0) all["siteGeneration"] = record.site_generation;
   return all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -33,6 +34,7 @@ layout_record decode_layout_record(std::string_view text) try {
   result.is_agreed = all.at("agreed").get<bool>();
   result.has_former_hash = !all.contains("hash") || number(all.at("hash")) < 2;
   if (all.contains("keysUntil")) result.keys_until = number(all.at("keysUntil"));
+  if (all.contains("siteGeneration")) result.site_generation = number(all.at("siteGeneration"));
   for (const auto& one : all.at("shares").items())
     result.layout[{one.key()}] = {
       number(one.value().at("revision"), revision_max),

@@ -34,8 +34,9 @@ struct layout_record {
   std::vector<layout_barrier> barriers{}; ///< oldest first
   /// Release 1.x has stored it. Its gRPC producers had another hash, so a barrier must follow.
   bool has_former_hash = false;
-  /// Until then, a deduplication key can be at the home that an earlier layout gave it.
+  /// Until then, a deduplication key can be on a broker that its home does not know of.
   wall_time_ms keys_until = 0;
+  std::int64_t site_generation = 0; ///< the last one that `keys_until` accounts for
 
   bool operator==(const layout_record&) const = default;
 };

@@ -27,7 +27,9 @@ constexpr std::string_view recalled_property = "TIMER_DEL_UNIQKEY", due_property
 // The tags in `repeats_topic`.
 constexpr std::string_view retry_tag = "RETRY", same_key_tag = "SAME_KEY";
 constexpr std::string_view moved_key_tag = "MOVED_KEY", moved_recall_tag = "MOVED_RECALL";
+constexpr std::string_view referral_tag = "REFERRAL";
 
+constexpr std::string_view referred_broker_property = "REFERRED_BROKER";
 constexpr std::string_view repeat_id_property = "REPEAT_ID", first_id_property = "FIRST_ID";
 // Of a moved key. Its born time and born host are the store time and store host of its message.
 constexpr std::string_view first_offset_property = "FIRST_OFFSET";
@@ -184,6 +186,25 @@ bool append_moved_key(std::vector<std::uint8_t>& out, const record_view& record,
   moved.properties = properties;
   encode_draft(out, moved);
   return true;
+}
+
+void append_referral(std::vector<std::uint8_t>& out, const record_view& sent,
+                     const broker_name& broker, std::chrono::seconds window) {
+  std::string properties;
+  append_property(properties, property::tags, referral_tag);
+  append_property(properties, sent_topic_property, sent_topic_of(sent));
+  append_property(properties, referred_broker_property, broker.value);
+  append_if_set(properties, property::deduplication_key,
+                deduplication_key_in(sent.properties).substr(0, referred_key_bytes_max));
+  draft referral{.topic = repeats_topic, .body = "0", .properties = properties};
+  referral.born_timestamp = sent.born_timestamp;
+  if (window.count() > 0) referral.sys_flag = flag_bits_of({.window = window + referral_margin});
+  encode_draft(out, referral);
+}
+
+std::string_view referred_broker_of(const record_view& record) {
+  return record.topic == repeats_topic ? find_property(record.properties, referred_broker_property)
+                                       : std::string_view{};
 }
 
 void append_repeat_note(std::vector<std::uint8_t>& out, const record_view& sent,

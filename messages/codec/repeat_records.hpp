@@ -14,7 +14,7 @@
 
 namespace cafmq {
 
-/// Notes of repeats, and the keys that a drain has moved here. Only brokers write to it.
+/// Notes of repeats, referrals, and the keys that a drain has moved here. Only brokers write to it.
 inline constexpr std::string_view repeats_topic = "rmq_sys_repeats";
 
 /// For how long a broker recognizes a retry that does not say that it is one.
@@ -63,6 +63,18 @@ std::chrono::seconds held_window_of(const record_view& record);
 /// and for keys that have expired by `now`. Returns whether a draft was appended.
 bool append_moved_key(std::vector<std::uint8_t>& out, const record_view& record,
                       const broker_name& broker, wall_time_ms now);
+
+/// A referral lasts this much longer than the window, because its key is stored after it.
+inline constexpr std::chrono::seconds referral_margin{60};
+/// It has only the start of a longer key, so it stands for all keys that begin like that.
+inline constexpr std::size_t referred_key_bytes_max = 16'384;
+
+/// A draft for `repeats_topic`, which says that `broker` may store the key of `sent`. With a window
+/// of 0 it is not indexed.
+void append_referral(std::vector<std::uint8_t>& out, const record_view& sent,
+                     const broker_name& broker, std::chrono::seconds window);
+/// Empty: the record is not a referral.
+std::string_view referred_broker_of(const record_view& record);
 
 /// A send that was not stored again. A search in `repeats_topic` finds its note by either id.
 struct repeat_note {

@@ -1,5 +1,8 @@
+#include "actors/rules/key_placement.hpp"
+#include "actors/rules/queue_layout.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/recall.hpp"
+#include "messages/codec/java_hash.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/deduplication.hpp"
 #include "messages/master_probe.hpp"
@@ -134,16 +137,49 @@ TEST_CASE_FIXTURE(keyed_stage, "deduplication: a key has one home, and fails whi
   deduplicate("b");
   CHECK(repeats(digits, "a") == 0);
   CHECK(repeats(digits, "b") == 8);
-  CHECK(on_both() == digits);
-  const auto at_a = bodies("a");
-  CHECK(at_a.size() == 4);
+  CHECK(bodies("a") == digits); // where they were sent to, in their order
+  CHECK(bodies("b").empty());
   kill("b");
   const auto partly = must<send_receipt>(keyed(digits)).messages;
   for (std::size_t i = 0; i < digits.size(); ++i)
-    CHECK((partly.at(i).problem == 0) == (std::ranges::count(at_a, digits[i]) == 1));
+    CHECK((partly.at(i).problem == 0) == (java_hash(digits[i]) % 2 == 0));
   REQUIRE_FALSE(start("b"));
   system.advance(2s);
-  CHECK(repeats(digits, "a") == 8);
+  CHECK(repeats(digits, "b") == 8);
+}
+
+TEST_CASE_FIXTURE(keyed_stage, "deduplication: a key is stored once in any message group") {
+  deduplicate("b");
+  const auto route = system.ask<topic_route>(name_server("names"), get_topic_route{{"orders"}});
+  REQUIRE(route);
+  for (const auto* group : {"0", "1"})
+    for (const auto& key : digits) {
+      auto batch = keyed({key}, one_property(property::sharding_key, group));
+      batch.layout = fingerprint_of(queues_for_keys(*route));
+      must<send_receipt>(batch, *group == '0' ? "a" : "b");
+    }
+  CHECK(bodies("a") == digits);
+  CHECK(bodies("b").empty());
+}
+
+TEST_CASE_FIXTURE(keyed_stage, "deduplication: an expired key is stored where it is sent to") {
+  deduplicate("a", "1s");
+  deduplicate("b", "1s");
+  CHECK(repeats(digits, "a") == 0);
+  system.advance(2s); // the referrals still count
+  CHECK(repeats(digits, "b") == 0);
+  CHECK(bodies("a") == digits);
+  CHECK(bodies("b") == digits);
+}
+
+TEST_CASE_FIXTURE(keyed_stage, "deduplication: a home without a window refuses its keys") {
+  deduplicate("b");
+  auto plain = topic_on("b");
+  plain.attributes.erase(deduplication_attribute);
+  must<topic_changed>(update_topic{plain}, "b");
+  system.advance(2s);
+  CHECK(sentence(attempt(keyed({"1"})).error()).find("the same window") != std::string::npos);
+  CHECK(on_both().empty());
 }
 
 TEST_CASE_FIXTURE(keyed_stage,
@@ -224,7 +260,9 @@ TEST_CASE_FIXTURE(live_stage,
   auto next = message("second");
   next.sender_code = 7;
   next.id_brokers = 2;
-  CHECK(system.await<send_receipt>(broker("b"), next, 1s));
+  const auto begun = system.wall_now();
+  CHECK(system.await<send_receipt>(broker("b"), next, 2s));
+  CHECK(system.wall_now() - begun >= 1'000); // until the name server has missed it, too
   CHECK(bodies("b") == texts{"second"});
 }
 

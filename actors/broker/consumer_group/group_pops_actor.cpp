@@ -468,9 +468,8 @@ caf::result<popped_settled> settle_pops(pointer self, const local_settlement& re
 
 caf::result<popped_settled> reclaim_pops(pointer self, const reclaim_popped& request) {
   auto& state = self->state;
-  end_pops_of(self, request.client, request.topic);
-  // A proxy that stops names no topic: all pops of the client end, and it keeps its messages.
-  if (request.topic.value.empty()) return popped_settled{};
+  end_pops_of(self, request.client, request.only_ends_pops ? topic_name{} : request.topic);
+  if (request.only_ends_pops) return popped_settled{};
   const auto holder = key_number(request.client.value);
   const auto is_meant = [&](const local_queue& queue) {
     return queue.topic == request.topic || queue.topic == retry_topic_of(request.group);

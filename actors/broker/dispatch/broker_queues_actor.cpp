@@ -117,7 +117,8 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
     if (batch.queue.value < 0
         || batch.queue.value >= std::max(topic.read_queues, topic.write_queues))
       batch.queue = {};
-    if (batch.only_finds) static_cast<void>(broker.layouts->check_peers(batch));
+    if (auto deferred = batch.only_finds ? broker.layouts->check_peers(batch) : caf::error{})
+      return deferred;
   } else {
     const auto wrong_type = check_type(topic, batch);
     if (auto refused = wrong_type ? caf::error{} : broker.layouts->place(batch)) return refused;
@@ -298,13 +299,13 @@ caf::result<send_receipt> take_send(pointer self, local_send& batch) {
   auto& broker = self->state;
   batch.charge.reset();
   batch.taken = self->clock().now();
+  if (batch.probe == probe_kind::ping) {
+    if (!broker.context->is_master()) return check_duty(broker, service::storing);
+    return send_receipt{};
+  }
   if (is_master_probe(batch)) {
-    if (batch.only_finds && !broker.context->is_master())
-      return check_duty(broker, service::storing);
-    if (batch.only_finds) return send_receipt{};
     auto probed = self->make_response_promise<send_receipt>();
-    batch.peers = local_send::peer_check::needed;
-    broker.layouts->defer(std::move(batch), probed, {});
+    broker.layouts->list_masters(batch.topic, probed);
     return probed;
   }
   if (must_hold(broker, batch)) {

@@ -8,11 +8,9 @@
 #include "actors/rules/key_placement.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/queue_layout.hpp"
-#include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/errors.hpp"
-#include "messages/master_probe.hpp"
 
 namespace cafmq {
 
@@ -35,6 +33,14 @@ bool is_searched_by_id(const local_send& batch) {
   return batch.sender_code != 0 && batch.key_layout == 0 && batch.key_window < retry_window;
 }
 
+bool has_message_group(const local_send& batch) {
+  return !batch.half && (batch.key_hash || batch.layout != 0);
+}
+
+bool is_other(const layout_record& record, const queue_layout::value_type& broker) {
+  return !broker.second.is_retired && broker.first.value != record.broker;
+}
+
 } // namespace
 
 struct key_router::open_send {
@@ -46,44 +52,26 @@ struct key_router::open_send {
   std::size_t open = 0; ///< messages
 };
 
-/// Delayed and transactional messages have no order, whichever message group they name.
-bool key_router::is_placed_already(const local_send& batch) const {
-  if (batch.key_layout != 0) return true;
-  if ((!batch.key_hash && batch.layout == 0) || batch.half) return false;
-  const auto delay = wish_of(check_record(batch.drafts.span()).record.properties, 0);
-  return delay.level == 0 && delay.due == 0;
-}
-
-bool key_router::has_former_homes(const layout_record& record) const {
-  return record.keys_until > 0 && broker_.wall_time() < record.keys_until + key_clock_margin
-         && std::ranges::any_of(record.layout, [&](const auto& one) {
-              return !one.second.is_retired && one.first.value != record.broker;
-            });
-}
-
 bool key_router::is_needed(const local_send& batch) {
+  if (batch.only_finds) return true;
   if (batch.producer_group.value == tools_group) return false; // it is resent where it was
   if (is_searched_by_id(batch)
-      && (search_.may_be_retry_from_elsewhere(batch) || search_.is_busy(batch.topic)))
+      && (retries_.may_be_retry_from_elsewhere(batch) || retries_.is_busy(batch.topic)))
     return true;
   if (batch.key_window.count() == 0) return false;
   const auto layout = ports_.layout(batch.topic);
   if (layout.record == nullptr) return static_cast<bool>(layout.problem);
-  if (has_former_homes(*layout.record) || search_.is_busy(batch.topic)) return true;
-  if (batch.key_layout != 0) return batch.key_layout != version_of(layout.record->layout);
-  const auto& own = layout.record->broker;
-  const auto is_own = [&](const queue_route& one) { return one.broker.value == own; };
-  if (std::ranges::all_of(*layout.queues, is_own) || is_placed_already(batch)) return false;
-  bool is_elsewhere = false;
-  for_each_record(batch.drafts.span(), [&](const record_view& draft) {
-    const auto* home = is_elsewhere ? nullptr : home_of(layout, batch.topic, draft);
-    is_elsewhere = home == nullptr || !is_own(*home);
-  });
-  return is_elsewhere;
+  return std::ranges::any_of(layout.record->layout,
+                             [&](const auto& one) { return is_other(*layout.record, one); })
+         || keys_.is_busy(batch)
+         || (batch.key_layout != 0 && batch.key_layout != version_of(layout.record->layout));
 }
 
 void key_router::add(local_send batch, promise to) {
-  if (is_master_probe(batch)) return search_.list_masters(batch.topic, std::move(to));
+  if (batch.only_finds) {
+    if (is_searched_by_id(batch) && !batch.logs_referrals) retries_.yield_to(batch);
+    return keys_.serve(std::move(batch), std::move(to));
+  }
   const auto send = std::make_shared<open_send>(
     open_send{std::move(batch), std::move(to), broker_.now() + key_wait_max});
   auto& drafts = send->drafts;
@@ -98,13 +86,12 @@ void key_router::add(local_send batch, promise to) {
   std::iota(all.numbers.begin(), all.numbers.end(), 0);
   const bool has_keys = send->batch.key_window.count() > 0;
   if (has_keys && !is_searched_by_id(send->batch)) return route(all);
-  search_.find_retries(send->batch,
-                       [=, this](const send_receipt& found, const caf::error& problem) {
-                         const auto rest = take_found(all, found);
-                         if (rest.numbers.empty()) return;
-                         if (problem) return fail(rest, problem);
-                         has_keys ? route(rest) : store(rest);
-                       });
+  retries_.find(send->batch, [=, this](const send_receipt& found, const caf::error& problem) {
+    const auto rest = take_found(all, found);
+    if (rest.numbers.empty()) return;
+    if (problem) return fail(rest, problem);
+    has_keys ? route(rest) : store(rest);
+  });
 }
 
 void key_router::route(const part& some) {
@@ -119,7 +106,7 @@ void key_router::route(const part& some) {
     ports_.compare(batch.topic);
     return fail(some, make_layout_error("topic " + batch.topic.value + " has a new queue layout"));
   }
-  if (is_placed_already(batch)) return search_and_store(some, *layout.record);
+  if (!batch.half || batch.key_layout != 0) return search_and_store(some, layout);
   std::map<broker_name, std::pair<queue_route, part>> homes;
   for (const auto number : some.numbers) {
     const auto* home = home_of(layout, batch.topic, some.of->drafts[number]);
@@ -129,7 +116,7 @@ void key_router::route(const part& some) {
   }
   for (auto& [name, one] : homes)
     if (name.value == layout.record->broker)
-      search_and_store(one.second, *layout.record);
+      search_and_store(one.second, layout);
     else
       forward(std::move(one.second), one.first, version);
 }
@@ -164,45 +151,67 @@ void key_router::forward(part some, const queue_route& home, std::int64_t versio
   peers_.forward(home.broker, forwarded, take);
 }
 
-void key_router::search_and_store(const part& some, const layout_record& record) {
-  const auto& batch = some.of->batch;
-  std::set<broker_name> others;
-  if (has_former_homes(record))
-    for (const auto& [name, share] : record.layout)
-      if (!share.is_retired && name.value != record.broker) others.insert(name);
-  const auto go_on = [=, this, version = version_of(record.layout)](const send_receipt& found,
-                                                                    const caf::error& problem) {
+void key_router::search_and_store(const part& some, const layout_in_force& layout) {
+  const auto& record = *layout.record;
+  key_places places;
+  places.layout_version = version_of(record.layout);
+  places.can_be_anywhere =
+    layout.has_site_moved
+    || (record.keys_until > 0 && broker_.wall_time() < record.keys_until + key_clock_margin);
+  for (const auto& one : record.layout)
+    if (is_other(record, one)) places.others.insert(one.first);
+  for (const auto number : some.numbers) {
+    const auto* home = home_of(layout, some.of->batch.topic, some.of->drafts[number]);
+    if (home == nullptr) return store(some); // which says why it is refused
+    places.homes.push_back(home->broker);
+  }
+  const auto go_on = [=, this, version = places.layout_version](const send_receipt& found,
+                                                                const caf::error& problem,
+                                                                const std::function<void()>& end) {
+    const auto& batch = some.of->batch;
     const auto rest = take_found(some, found);
-    if (rest.numbers.empty()) return;
-    if (problem) return fail(rest, problem);
+    // A message group goes on only behind all its earlier messages.
+    const auto failed = std::ranges::find_if(found.messages, &stored_message::problem);
+    auto why = problem || failed == found.messages.end() || !has_message_group(batch)
+                 ? problem
+                 : failure_among({failed, 1});
+    if (!why && broker_.now() > some.of->until + referral_margin / 2)
+      why = make_error(errc::system_busy, "the search for the deduplication key took too long");
     // By a newer layout, another broker can have stored the key since it was asked.
-    const auto& topic = some.of->batch.topic;
-    const auto* now = ports_.layout(topic).record;
-    if (now != nullptr && version_of(now->layout) == version) return store(rest);
-    const auto why = make_layout_error("topic " + topic.value + " has a new queue layout");
-    is_placed_already(some.of->batch) ? fail(rest, why) : route_later(rest, why);
+    const auto* now = ports_.layout(batch.topic).record;
+    if (!rest.numbers.empty() && !why && now != nullptr && version_of(now->layout) == version)
+      return store(rest, end);
+    end();
+    if (rest.numbers.empty()) return;
+    if (why) return fail(rest, why);
+    why = make_layout_error("topic " + batch.topic.value + " has a new queue layout");
+    has_message_group(batch) || batch.key_layout != 0 ? fail(rest, why) : route_later(rest, why);
   };
-  search_.find_keys(part_of(batch, some.numbers), std::move(others), some.of->until, go_on);
+  keys_.find(part_of(some.of->batch, some.numbers), std::move(places), some.of->until, go_on);
 }
 
 key_router::part key_router::take_found(const part& some, const send_receipt& found) {
   part rest{some.of, {}, some.is_in_doubt}, settled{some.of, {}};
   std::vector<stored_message> copies;
   for (std::size_t i = 0; i < some.numbers.size(); ++i) {
-    const bool is_settled = copy_search::is_settled(found.messages[i]);
-    (is_settled ? settled : rest).numbers.push_back(some.numbers[i]);
-    if (is_settled) copies.push_back(found.messages[i]);
+    const auto& one = found.messages[i];
+    if (one.problem != 0 && some.is_in_doubt) {
+      fail({some.of, {some.numbers[i]}, true}, failure_among({&one, 1}));
+      continue;
+    }
+    (is_settled(one) ? settled : rest).numbers.push_back(some.numbers[i]);
+    if (is_settled(one)) copies.push_back(one);
   }
   if (!copies.empty()) settle(settled, receipt_of(found, std::move(copies)));
   return rest;
 }
 
-void key_router::store(const part& some) {
-  if (some.numbers.empty()) return;
+void key_router::store(const part& some, const std::function<void()>& then) {
   auto batch = part_of(some.of->batch, some.numbers);
   batch.peers = local_send::peer_check::done;
   batch.lists_messages = true;
   ports_.store(batch, send_responder{[=, this](const caf::expected<send_receipt>& result) {
+                 if (then) then();
                  settle(some, result);
                }});
 }

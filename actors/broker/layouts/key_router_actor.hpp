@@ -5,9 +5,10 @@
 #include <memory>
 #include <vector>
 
-#include "actors/broker/layouts/copy_search_actor.hpp"
 #include "actors/broker/layouts/forwarded_halves.hpp"
+#include "actors/broker/layouts/key_search_actor.hpp"
 #include "actors/broker/layouts/layout_coordinator_actor.hpp"
+#include "actors/broker/layouts/retry_search_actor.hpp"
 #include "messages/codec/layout_json.hpp"
 #include "messages/topic_route.hpp"
 
@@ -21,12 +22,12 @@ struct layout_in_force {
   const layout_record* record = nullptr;
   const std::vector<queue_route>* queues = nullptr;
   std::int64_t fingerprint = 0;
+  bool has_site_moved = false; ///< and the record does not account for that yet
 };
 
-/// Takes each message of a deduplicating topic to the home of its key, which is the broker of its
-/// message group, or else the one that the layout gives the key. After a change of the brokers, the
-/// home first asks the others (decision 0050). The `charge` of the sends limits how many there are.
-/// It runs in the broker's actor.
+/// Stores a send that other brokers may have stored before, once they have said that they have not.
+/// A half message goes to the home of its key, because its commit can ask nobody (decision 0050).
+/// The `charge` of the sends limits how many there are. It runs in the broker's actor.
 class key_router {
 public:
   using promise = caf::typed_response_promise<send_receipt>;
@@ -37,18 +38,19 @@ public:
     std::function<void(local_send&, const send_responder&)> store;
     /// The layout may be outdated.
     std::function<void(const topic_name&)> compare;
-    copy_search::later call_later;
+    retry_search::later call_later;
   };
 
   key_router(const broker_context& broker, broker_peers& peers, ports parts)
       : broker_(broker), peers_(peers), ports_(std::move(parts)),
-        search_(broker, peers, ports_.call_later) {}
+        retries_(broker, peers, ports_.call_later),
+        keys_(broker, peers, {ports_.store, ports_.compare, ports_.call_later}) {}
 
   /// False: the send can be stored here at once.
   bool is_needed(const local_send& batch);
   void add(local_send batch, promise to);
 
-  copy_search& search() { return search_; }
+  retry_search& retries() { return retries_; }
   forwarded_halves& halves() { return halves_; }
 
 private:
@@ -60,15 +62,13 @@ private:
     bool is_in_doubt = false; ///< another broker may have stored them
   };
 
-  bool is_placed_already(const local_send& batch) const;
-  bool has_former_homes(const layout_record& record) const;
   void route(const part& some);
   void route_later(const part& some, const caf::error& why);
   void forward(part some, const queue_route& home, std::int64_t version);
-  void search_and_store(const part& some, const layout_record& record);
+  void search_and_store(const part& some, const layout_in_force& layout);
   /// Ends those that another broker has settled, and returns the others.
   part take_found(const part& some, const send_receipt& found);
-  void store(const part& some);
+  void store(const part& some, const std::function<void()>& then = {});
   void settle(const part& some, const caf::expected<send_receipt>& result);
   void fail(const part& some, const caf::error& why);
   static void count_ended(const part& some);
@@ -76,7 +76,8 @@ private:
   const broker_context& broker_;
   broker_peers& peers_;
   ports ports_;
-  copy_search search_;
+  retry_search retries_;
+  key_search keys_;
   forwarded_halves halves_;
 };
 

@@ -14,6 +14,7 @@
 #include "messages/admin/topic_changes.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/record.hpp"
+#include "messages/deduplication.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
@@ -90,6 +91,19 @@ void store_layout(pointer self, const ordered_pointer& topic, const layout_recor
   });
 }
 
+/// A forced move can lose the referral for a key that another broker has kept. Returns whether the
+/// record must be stored for that.
+bool note_site_move(pointer self, const ordered_topic& topic, layout_record& record) {
+  const auto generation = self->ports.site_generation();
+  const std::chrono::milliseconds window =
+    deduplication_window_of(*self->broker.open_topic(topic.name));
+  if (std::exchange(record.site_generation, generation) == generation || window.count() == 0
+      || topic.record.layout.size() < 2)
+    return false;
+  record.keys_until = std::max(record.keys_until, self->broker.wall_time() + window.count());
+  return true;
+}
+
 /// The barrier must lie behind the sends that are still on their way to the log.
 void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layout& layout) {
   const auto store = [=](const caf::error& why) {
@@ -105,6 +119,7 @@ void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layo
     adopt_layout(record, layout, std::move(ends));
     record.keys_until =
       std::max(record.keys_until, self->ports.counters->keys->until(topic->name.value));
+    note_site_move(self, *topic, record);
     store_layout(self, topic, record);
   };
   topic->is_adopting = true;
@@ -156,8 +171,12 @@ void take_layouts(pointer self, const ordered_pointer& topic, const layout_repor
       decision.next != step::wait && std::exchange(topic->is_suspended, suspends) != suspends)
     self->ports.revoke_reads(topic->name);
   if (decision.next == step::adopt) return begin_adoption(self, topic, decision.layout);
-  if (decision.next != step::agree) return prune_and_end_round(self, topic, decision.problem);
   auto record = topic->record;
+  const bool has_moved = note_site_move(self, *topic, record);
+  if (decision.next != step::agree)
+    return has_moved && decision.problem.empty()
+             ? store_layout(self, topic, record)
+             : prune_and_end_round(self, topic, decision.problem);
   agree_on_layout(record, std::move(decision.holders));
   for (const auto& [broker, report] : reports)
     if (report) record.keys_until = std::max(record.keys_until, report->keys_until);
@@ -287,7 +306,10 @@ layout_in_force find_in_force(pointer self, const topic_name& name) {
   const bool is_stuck = !topic->problem.empty() && topic->idle_rounds == layout_rest_doublings;
   if (topic->record.is_agreed && !topic->record.has_former_hash && !topic->is_adopting
       && (is_stuck || topic->site_generation >= self->ports.site_generation()))
-    return {.record = &topic->record, .queues = &topic->queues, .fingerprint = topic->fingerprint};
+    return {.record = &topic->record,
+            .queues = &topic->queues,
+            .fingerprint = topic->fingerprint,
+            .has_site_moved = topic->record.site_generation != self->ports.site_generation()};
   want_round(self, topic);
   return {outdated_layout(*topic), !is_stuck};
 }
@@ -382,7 +404,7 @@ void layout_coordinator::refresh(const topic_name& name) {
   auto* const self = state_.get();
   const auto* config = self->broker.find_topic(name);
   if (config == nullptr || !config->writable())
-    self->keys->search().forget(name, config == nullptr);
+    self->keys->retries().forget(name, config == nullptr);
   const auto known = self->topics.find(name);
   // A first layout is not stored before the other brokers have responded.
   if (config != nullptr
@@ -400,7 +422,7 @@ void layout_coordinator::tend() {
   layouts::report_layout_problem(self);
   if (const auto& [role, is_writable, retired] = self->checked_as;
       role != broker_duty::leading || !is_writable)
-    self->keys->search().forget_routes();
+    self->keys->retries().forget_routes();
   if (++self->ticks % layouts::ticks_per_comparison != 0 || self->topics.empty()) return;
   auto next = self->topics.upper_bound(self->last_compared);
   if (next == self->topics.end()) next = self->topics.begin();
@@ -430,13 +452,14 @@ caf::error layout_coordinator::place(local_send& batch) {
 }
 
 caf::error layout_coordinator::check_peers(local_send& batch) {
-  if (batch.only_finds) {
-    state_->keys->search().yield_to(batch);
-    return {};
-  }
   if (batch.peers == local_send::peer_check::done || !state_->keys->is_needed(batch)) return {};
   batch.peers = local_send::peer_check::needed;
   return make_layout_error("topic " + batch.topic.value + " needs its other brokers for this send");
+}
+
+void layout_coordinator::list_masters(const topic_name& topic,
+                                      caf::typed_response_promise<send_receipt> to) {
+  state_->keys->retries().list_masters(topic, std::move(to));
 }
 
 std::optional<caf::result<transactions_ended>>

@@ -77,12 +77,15 @@ public:
   /// Checks the layout that the sender has used, or sets the queue by `key_hash`. A layout error if
   /// the send cannot be stored here at once. Pre: its topic is open.
   caf::error place(local_send& batch);
-  /// A layout error if other brokers must store messages of the send, or may have stored them.
+  /// A layout error if other brokers must store messages of the send, may have stored them, or
+  /// search for them.
   caf::error check_peers(local_send& batch);
   /// Responds to a send that has got such an error, and has its `charge`.
   void defer(local_send batch, caf::typed_response_promise<send_receipt> promise,
              const caf::error& why);
 
+  /// Responds to a `master_probe`.
+  void list_masters(const topic_name& topic, caf::typed_response_promise<send_receipt> to);
   /// nullopt: these decisions are not about a half message that went to the home of its key.
   std::optional<caf::result<transactions_ended>> forward(const local_decisions& request);
 

@@ -109,10 +109,10 @@ void begin_stopping(pointer self) {
     topics.reserve(known.topics.size());
     for (const auto& one : known.topics)
       topics.push_back(one.first);
-    const auto step = [without_topic = reclaim_popped{key.group, key.client, {}}](
+    const auto step = [last = reclaim_popped{key.group, key.client, {}, {}, true}](
                         const relay_attempt& attempt, const on_error& ended) {
       attempt.port().request(
-        attempt.who(), without_topic,
+        attempt.who(), last,
         [=](const popped_settled&) {
           if (attempt.succeed()) ended({});
         },

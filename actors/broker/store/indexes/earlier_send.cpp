@@ -153,8 +153,8 @@ private:
     if (stored.topic != sent.topic)
       return stored.topic == timer_topic && has_become_due(sent)
              && sent_topic_of(stored) == sent.topic && is_same_write(stored, sent);
-    // What has waited here goes to another queue if the topic's queues have changed meanwhile, and
-    // so does an attempt that another broker has forwarded to the home of its key.
+    // What has waited here goes to another queue if the topic's queues have changed meanwhile. An
+    // attempt at another broker has named a queue of that one.
     return (stored.queue == batch_.queue || batch_.was_accepted || checks_keys(batch_))
            && is_same_write(stored, sent);
   }
@@ -344,10 +344,8 @@ earlier_send find_earlier_send(const store_contents& contents, const local_send&
   });
   if (!is_valid || std::cmp_not_equal(drafts.size(), batch.count)) return {}; // it is refused
   auto result = batch_search{contents, batch, now}.run(drafts);
-  const auto is_new = [](const earlier_send::message& one) {
-    return one.first.repeat == repeat_kind::none && one.first.problem == 0 && !one.is_stored_again;
-  };
-  if (std::ranges::all_of(result.messages, is_new)) result.messages.clear();
+  if (std::ranges::none_of(result.messages, &earlier_send::message::is_found))
+    result.messages.clear();
   return result;
 }
 

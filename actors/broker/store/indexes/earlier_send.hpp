@@ -30,6 +30,10 @@ struct earlier_send {
     /// commits would not find those on another broker. `first` can have a problem.
     bool is_searched = false;
 
+    /// Or it cannot be decided.
+    bool is_found() const {
+      return first.repeat != repeat_kind::none || first.problem != 0 || is_stored_again;
+    }
     bool is_to_be_stored() const {
       return is_stored_again || (first.repeat == repeat_kind::none && !is_searched);
     }

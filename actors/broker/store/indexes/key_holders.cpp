@@ -1,6 +1,7 @@
 #include "actors/broker/store/indexes/key_holders.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "config/planted_bug.hpp"
@@ -31,6 +32,10 @@ std::vector<stored_record> records_with_key(const store_contents& contents, repe
       result.push_back(std::move(*found));
   }
   return result;
+}
+
+std::string_view referred_key_of(const record_view& sent) {
+  return deduplication_key_in(sent.properties).substr(0, referred_key_bytes_max);
 }
 
 /// A drain moves keys and timers separately, so only times tell the order of a moved key and a
@@ -101,6 +106,27 @@ std::vector<stored_record> find_open_halves(const store_contents& contents,
   auto result = records_with_key(contents, repeat_name::half_key, query);
   std::erase_if(result, [&](const auto& one) { return has_half_ended(contents, one.record); });
   return result;
+}
+
+std::uint64_t referral_hash_of(const record_view& sent) {
+  return repeat_hash(repeat_name::referral, sent_topic_of(sent), referred_key_of(sent));
+}
+
+std::vector<broker_name> find_referrals(const store_contents& contents, const record_view& sent,
+                                        wall_time_ms now) {
+  std::set<broker_name> brokers;
+  for (const auto position : contents.repeats.keys().find(referral_hash_of(sent))) {
+    const auto found = read_first_copy(contents, position);
+    if (!found) continue;
+    const auto& record = found->record;
+    if (const auto broker = referred_broker_of(record);
+        !broker.empty()
+        && std::chrono::milliseconds{now - record.store_timestamp} < mark_of(record).window
+        && sent_topic_of(record) == sent_topic_of(sent)
+        && referred_key_of(record) == referred_key_of(sent))
+      brokers.insert({std::string{broker}});
+  }
+  return {brokers.begin(), brokers.end()};
 }
 
 } // namespace cafmq

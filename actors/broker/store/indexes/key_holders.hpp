@@ -29,4 +29,11 @@ std::vector<stored_record> find_key_holders(const store_contents& contents, cons
 /// The half messages with the key whose end the log does not have.
 std::vector<stored_record> find_open_halves(const store_contents& contents, const key_query& query);
 
+/// The hash in `repeat_index` of the referrals for the key of `sent`.
+std::uint64_t referral_hash_of(const record_view& sent);
+
+/// The brokers that they name, sorted.
+std::vector<broker_name> find_referrals(const store_contents& contents, const record_view& sent,
+                                        wall_time_ms now);
+
 } // namespace cafmq

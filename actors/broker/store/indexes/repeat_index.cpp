@@ -68,9 +68,11 @@ void repeat_index::add(const record_view& record) {
 void repeat_index::add_key(const record_view& record, wall_time_ms until) {
   const bool is_half = record.topic == half_topic;
   const auto topic = sent_topic_of(record);
-  keys_.add(repeat_hash(is_half ? repeat_name::half_key : repeat_name::key, topic,
-                        deduplication_key_in(record.properties)),
-            record.position, until, record.store_timestamp);
+  const auto name = is_half                              ? repeat_name::half_key
+                    : referred_broker_of(record).empty() ? repeat_name::key
+                                                         : repeat_name::referral;
+  keys_.add(repeat_hash(name, topic, deduplication_key_in(record.properties)), record.position,
+            until, record.store_timestamp);
   key_spans_.add(record, until);
   keys_until_ = std::max(keys_until_, until);
   if (is_half) halves_until_ = std::max(halves_until_, until);

@@ -21,6 +21,7 @@ enum class repeat_name : std::uint8_t {
   key,      ///< the deduplication key that it holds
   half_key, ///< that of a half message, which holds it only when it is committed
   recall,   ///< the timer that it recalls
+  referral, ///< the key that another broker may hold
 };
 std::uint64_t repeat_hash(repeat_name name, std::string_view topic, std::string_view value);
 
@@ -39,7 +40,7 @@ public:
   void expire(wall_time_ms now);
 
   const position_table& ids() const { return ids_; }
-  /// With half messages and recalls.
+  /// With half messages, recalls and referrals.
   const position_table& keys() const { return keys_; }
   /// Whether the first attempt of a marked repeat may still arrive, from an old connection.
   bool expects_late_attempt(wall_time_ms now) const { return now < late_attempts_until_; }

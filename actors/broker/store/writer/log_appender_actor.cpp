@@ -50,12 +50,11 @@ caf::result<send_receipt> log_appender::take(const local_send& batch) {
     if (!rest) return rest.error();
     return rest->batch.count > 0 ? take(rest->batch) : confirm(batch, rest->receipt, store().end());
   }
-  const auto earlier = log_.repeats.find(batch);
+  auto earlier = batch.only_lists_referrals ? earlier_send{} : log_.repeats.find(batch);
   if (earlier.conflict) return refuse_or_wait(batch, earlier);
+  if (batch.only_finds) return take_search(batch, std::move(earlier));
   if (!earlier.messages.empty()) return take_repeat(batch, earlier);
   if (batch.only_searches) return make_error(errc::message_not_found);
-  if (batch.only_finds)
-    return receipt_of({}, std::vector<stored_message>(static_cast<std::size_t>(batch.count)));
   auto receipt = append_new(batch);
   if (!receipt) return std::move(receipt.error());
   return respond_after_burst(batch, std::move(*receipt));
@@ -103,10 +102,57 @@ caf::result<send_receipt> log_appender::take_repeat(const local_send& batch,
   const auto is_stored = [](const auto& one) { return !one.is_to_be_stored() && !one.twin; };
   // Its sender splits an invalid batch, and a broker repeats a whole one.
   if (batch.was_accepted || code_of(receipt.error()) == errc::message_illegal
-      || (!batch.only_finds && std::ranges::none_of(earlier.messages, is_stored)))
+      || std::ranges::none_of(earlier.messages, is_stored))
     return receipt.error();
   std::ranges::fill(added, failed_message(receipt.error()));
   return confirm(batch, receipt_of({}, merge_messages(earlier, added)), earlier.end);
+}
+
+/// For another broker that is about to store the batch. Of its messages, only those halves are
+/// stored here whose keys are here.
+caf::result<send_receipt> log_appender::take_search(const local_send& batch, earlier_send earlier) {
+  if (auto invalid =
+        validate_drafts(batch.drafts.span(), batch.topic.value, batch.count, {INT32_MAX});
+      !invalid)
+    return invalid.error();
+  const bool has_copies = !earlier.messages.empty();
+  earlier.messages.resize(static_cast<std::size_t>(batch.count), {.is_searched = true});
+  if (batch.key_layout != 0) log_.repeats.list_referrals(batch, earlier);
+  if (const auto notes = log_.repeats.report(batch, earlier)) {
+    if (store().append(*notes, log_.record_time())) open_burst();
+  }
+  bool has_appended = false;
+  if (const auto referrals = batch.logs_referrals ? referrals_for(batch, earlier) : std::nullopt) {
+    const auto refused = append_referrals(batch, *referrals);
+    has_appended = !refused && store().has_burst();
+    for (auto& one : earlier.messages)
+      if (refused && !one.is_found()) one.first = failed_message(refused);
+  }
+  const auto halves = new_part_of(batch, earlier);
+  std::vector<stored_message> added;
+  if (halves.count > 0) {
+    auto receipt = append_new(halves);
+    if (!receipt) return std::move(receipt.error());
+    added = std::move(receipt->messages);
+  }
+  auto receipt = receipt_of({}, merge_messages(earlier, added));
+  if (has_appended || halves.count > 0) return respond_after_burst(batch, std::move(receipt));
+  if (has_copies) return confirm(batch, std::move(receipt), earlier.end);
+  return receipt;
+}
+
+/// Outside the home of their keys, they only prove that no other replica has become the master. A
+/// full disk is no reason to doubt that.
+caf::error log_appender::append_referrals(const local_send& batch, const local_send& referrals) {
+  const bool is_home = batch.key_layout != 0;
+  if (auto refused = check_new(batch)) return refused;
+  if (auto refused = is_home ? log_.repeats.check_room(batch) : caf::error{}) return refused;
+  const auto appended = store().append(referrals, log_.record_time());
+  if (appended)
+    open_burst();
+  else
+    append_failed(appended.error());
+  return appended || !is_home ? caf::error{} : appended.error();
 }
 
 /// A remoting client sends a rollback one way, so its next send can overtake that.

@@ -42,6 +42,8 @@ private:
   caf::error check_new(const local_send& batch) const;
   caf::expected<send_receipt> append_new(const local_send& batch);
   caf::result<send_receipt> take_repeat(const local_send& batch, const earlier_send& earlier);
+  caf::result<send_receipt> take_search(const local_send& batch, earlier_send earlier);
+  caf::error append_referrals(const local_send& batch, const local_send& referrals);
   caf::result<send_receipt> refuse_or_wait(const local_send& batch, const earlier_send& earlier);
   caf::result<send_receipt> respond_after_burst(const local_send& batch, send_receipt receipt);
   caf::result<send_receipt> confirm(const local_send& batch, send_receipt receipt,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/broker/store/commit_log_state_actor.hpp"
+#include "actors/broker/store/indexes/key_holders.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/names.hpp"
 
@@ -57,6 +58,16 @@ std::optional<local_send> log_repeats::report(const local_send& batch,
   return notes;
 }
 
+void log_repeats::list_referrals(const local_send& batch, earlier_send& earlier) {
+  auto next = earlier.messages.begin();
+  for_each_record(batch.drafts.span(), [&](const record_view& sent) {
+    auto& one = *next++;
+    if (one.is_found() || store().repeats().keys().find(referral_hash_of(sent)).empty()) return;
+    log_.appender.close_burst();
+    one.first.referrals = find_referrals(*store().contents(), sent, log_.record_time());
+  });
+}
+
 /// A slave's own clock must not take keys that it needs as the next master.
 void log_repeats::expire() {
   store().repeats().expire(log_.role.is_copy() ? store().view()->newest_time()
@@ -70,6 +81,25 @@ local_send new_part_of(const local_send& batch, const earlier_send& earlier) {
   auto part = part_of(batch, numbers);
   part.lists_messages = true;
   return part;
+}
+
+/// Only the home of a key needs to find them again.
+std::optional<local_send> referrals_for(const local_send& batch, const earlier_send& earlier) {
+  const auto window = batch.key_layout != 0 ? batch.key_window : std::chrono::seconds{};
+  local_send referrals;
+  referrals.count = 0;
+  byte_block::bytes drafts;
+  auto next = earlier.messages.begin();
+  for_each_record(batch.drafts.span(), [&](const record_view& sent) {
+    if (next++->is_found()) return;
+    append_referral(drafts, sent, batch.searcher, window);
+    ++referrals.count;
+  });
+  if (referrals.count == 0) return std::nullopt;
+  referrals.topic.value = repeats_topic;
+  referrals.drafts = byte_block{std::move(drafts)};
+  referrals.was_accepted = true;
+  return referrals;
 }
 
 std::vector<stored_message> merge_messages(const earlier_send& earlier,

@@ -20,12 +20,17 @@ public:
   caf::error check_room(const local_send& batch) const;
   /// Counts the repeats, and returns their notes for the log. nullopt: there are none.
   std::optional<local_send> report(const local_send& batch, const earlier_send& earlier);
+  /// Adds the referrals for each message that is not found. It can close the burst.
+  void list_referrals(const local_send& batch, earlier_send& earlier);
   /// On each tick.
   void expire();
 };
 
 /// The messages that are not repeats; `count` can be 0.
 local_send new_part_of(const local_send& batch, const earlier_send& earlier);
+
+/// New referrals to the `searcher`, for the messages that are not found. nullopt: there are none.
+std::optional<local_send> referrals_for(const local_send& batch, const earlier_send& earlier);
 
 /// What has become of each message, where `added` are those of `new_part_of`.
 std::vector<stored_message> merge_messages(const earlier_send& earlier,

@@ -84,7 +84,8 @@ private:
       scenario_.has_route_push = true;
     }
     sender_role does{.topic = topic().name, .messages = random_.one_of({24, 36})};
-    does.message_groups = message_groups_;
+    // Two producers can give one key different message groups.
+    does.message_groups = message_groups_ > 0 && name == "till" ? 2 : message_groups_;
     does.in_order = message_groups_ > 0;
     if (topic().is_compacted)
       does.keys = 5;
@@ -240,7 +241,7 @@ private:
 
   dice random_;
   story scenario_;
-  std::int32_t message_groups_ = 0; ///< the same for all producers, since it decides a key's home
+  std::int32_t message_groups_ = 0;
   bool shares_outbox_ = false;
 };
 
