@@ -350,6 +350,7 @@ exit_code init_cluster(const init_options& options) {
   const auto stored =
     fs::exists(path) ? read_cluster_file(text, path) : cluster_file_of(before, path);
   security_folder keys{options.own_folder(), std::chrono::days{options.days}, std::nullopt};
+  keys.begin();
   if (!fs::exists(keys.path() + "/admin-password") && fs::exists(keys.path() + "/admin.json"))
     throw command_failed(exit_code::wrong_use,
                          keys.path()

@@ -36,7 +36,9 @@ struct security_options {
         throw command_failed(exit_code::wrong_use, "--owner: there is no user " + owner);
       ids = {user->pw_uid, user->pw_gid};
     }
-    return {folder, std::chrono::days{days}, ids};
+    security_folder result{folder, std::chrono::days{days}, ids};
+    result.begin();
+    return result;
   }
 };
 

@@ -200,7 +200,7 @@ void security_folder::write(const std::string& file, const std::string& text, se
                        && (!owner_ || before.st_uid == owner_->user);
   if (!is_same || changes_.contains(target)) {
     record(target, text);
-    steps_.emplace_back([=, wanted = owner_] {
+    add_step([=, wanted = owner_] {
       if (const int error =
             replace_atomically(target, text, mode, wanted ? wanted : present_owner(target)))
         cannot_write(file, error);
@@ -216,7 +216,7 @@ std::string security_folder::read(const std::string& file) const {
 }
 
 void security_folder::make_folder(const std::string& folder) {
-  steps_.emplace_back([folder, chosen = owner_] {
+  add_step([folder, chosen = owner_] {
     std::error_code unknown; // mkdir reports the cause
     std::filesystem::create_directories(std::filesystem::path{folder}.parent_path(), unknown);
     const auto wanted = chosen ? chosen : present_owner(folder);
@@ -230,13 +230,13 @@ void security_folder::remove(const std::string& file) {
   if (!has(file)) return;
   record(canonical_path(file), std::nullopt);
   removed_.push_back(file);
-  steps_.emplace_back([file] {
+  add_step([file] {
     if (::unlink(file.c_str()) != 0 && errno != ENOENT) cannot_write(file, errno);
   });
 }
 
 void security_folder::remove_folder_if_empty(const std::string& folder) {
-  steps_.emplace_back([folder] { ::rmdir(folder.c_str()); });
+  add_step([folder] { ::rmdir(folder.c_str()); });
 }
 
 void security_folder::commit() {
@@ -251,12 +251,20 @@ void security_folder::commit() {
   changes_.clear();
 }
 
+void security_folder::add_step(std::function<void()> step) {
+  if (is_recording_)
+    steps_.push_back(std::move(step));
+  else
+    step();
+}
+
 bool security_folder::has(const std::string& file) const {
   const auto known = changes_.find(canonical_path(file));
   return known == changes_.end() ? std::filesystem::exists(file) : known->second.after.has_value();
 }
 
 void security_folder::record(const std::string& file, std::optional<std::string> text) {
+  if (!is_recording_) return;
   const auto [known, is_new] = changes_.try_emplace(file);
   if (is_new) known->second.before = text_on_disk(file);
   known->second.after = std::move(text);

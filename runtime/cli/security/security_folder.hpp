@@ -16,9 +16,8 @@ namespace cafmq::program {
 
 /// The folder `security` of a deployment: its authority, certificates and admin password.
 ///
-/// Changes are only recorded, until `commit` carries them out in their order. Each file is replaced
-/// atomically, and a repeated command completes an interrupted one. All functions throw
-/// command_failed.
+/// Each file is replaced atomically, and a repeated command completes an interrupted one. All
+/// functions throw command_failed.
 class security_folder {
 public:
   struct owner {
@@ -40,6 +39,8 @@ public:
   const std::vector<written_file>& written() const { return written_; }
   const std::vector<std::string>& removed() const { return removed_; }
 
+  /// From now on, changes are only recorded, until `commit` carries them out in their order.
+  void begin() { is_recording_ = true; }
   /// Refuses, and changes nothing, if a file is no longer as it was when its change was recorded.
   void commit();
 
@@ -77,6 +78,7 @@ private:
     std::optional<std::string> before, after; ///< nothing: it is missing
   };
 
+  void add_step(std::function<void()> step);
   bool has(const std::string& file) const;
   void record(const std::string& file, std::optional<std::string> text);
   certificate_ptr certificate_at(const std::string& file) const;
@@ -93,6 +95,7 @@ private:
   std::vector<std::string> removed_;
   std::map<std::string, file_change> changes_; ///< by canonical path
   std::vector<std::function<void()>> steps_;
+  bool is_recording_ = false;
 };
 
 /// The settings of operators and of the admin user for the nodes `all`, the admin's password, and
