@@ -93,7 +93,11 @@ bool may_read(const principal& who, const record_view& record) {
 
 found_messages readable_part(const principal& who, const found_messages& found) {
   if (who.is_unrestricted()) return found;
-  return records_where(found.records, [&](const record_view& one) { return may_read(who, one); });
+  auto kept =
+    records_where(found.records, [&](const record_view& one) { return may_read(who, one); });
+  kept.next = found.next;
+  kept.lacks_corrupt = found.lacks_corrupt;
+  return kept;
 }
 
 popped_messages readable_part(const principal& who, popped_messages popped) {

@@ -1,6 +1,7 @@
 #include "runtime/admin/message_questions.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <memory>
 #include <optional>
@@ -18,8 +19,11 @@
 #include "messages/codec/record.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/compaction.hpp"
-#include "messages/consuming.hpp"
+#include "messages/delay.hpp"
 #include "messages/names.hpp"
+#include "messages/transactions.hpp"
+#include "runtime/admin/list_source.hpp"
+#include "runtime/admin/topic_questions.hpp"
 #include "runtime/client/outbox.hpp"
 #include "runtime/system/host_address.hpp"
 
@@ -50,40 +54,22 @@ broker_info master_or_refuse(const topic_route& route, const broker_name& name) 
   return std::move(*master);
 }
 
-/// Without a group, so that nobody notices.
-caf::expected<pulled_messages> pull(const cluster_questions& cluster, const broker_info& broker,
-                                    const topic_name& topic, queue_id queue, queue_offset from,
-                                    int count_max) {
-  pull_messages question;
-  question.group = {std::string{tools_group}};
-  question.client = {cluster.core().id()};
-  question.topic = topic;
-  question.queue = queue;
-  question.from = from;
-  question.count_max = count_max;
-  return cluster.try_broker<pulled_messages>(broker, question);
-}
-
-/// The first `count_max` messages of a queue that were stored in this time.
-void add_messages_between(const cluster_questions& cluster, const broker_info& broker,
-                          const topic_name& topic, queue_id queue, wall_time_ms begin,
-                          wall_time_ms end, std::size_t count_max, std::size_t bytes_left,
-                          std::vector<received_message>& found) {
-  auto at =
-    cluster
-      .ask_broker<found_offset>(broker, search_offset{topic, queue, begin, time_boundary::lower})
-      .offset;
-  for (const auto full = found.size() + count_max; found.size() < full && bytes_left > 0;) {
-    auto answer = pull(cluster, broker, topic, queue, at, static_cast<int>(full - found.size()));
-    if (!answer) refuse(broker, answer.error());
-    if (answer->next <= at) return; // the end of the queue
-    at = answer->next;
-    bytes_left -= std::min(bytes_left, answer->records.size());
-    for (auto& message : unpack(answer->records, broker.name)) {
-      if (message.store_timestamp() > end) return;
-      if (message.store_timestamp() >= begin) found.push_back(std::move(message));
-    }
-  }
+/// The first matches, until they hold `bytes_max`.
+std::vector<received_message> collect(const cluster_questions& cluster, message_query query,
+                                      int count_max, std::size_t bytes_max = SIZE_MAX) {
+  std::vector<received_message> found;
+  std::size_t bytes = 0;
+  message_cursor cursor{cluster, std::move(query)};
+  page_end end;
+  // A page of one record does not look ahead, where it might meet a tier that it does not need.
+  do {
+    end = cursor.read({.records = 1}, [&](const listed_message& one) {
+      bytes += static_cast<std::size_t>(found.emplace_back(one.message).store_size());
+    });
+  } while (!end.is_last() && std::ssize(found) < count_max && bytes < bytes_max);
+  refuse_gaps(end.gaps);
+  found.resize(std::min(found.size(), static_cast<std::size_t>(std::max(count_max, 0))));
+  return found;
 }
 
 /// The message at an offset message id, if a broker of the cluster is where the id points.
@@ -200,6 +186,35 @@ std::optional<received_message> newest_with_key(const cluster_questions& cluster
   return std::nullopt;
 }
 
+/// The newest record with this key that waits for `topic`.
+std::optional<received_message> waiting_with_key(const cluster_questions& cluster,
+                                                 const std::vector<broker_info>& masters,
+                                                 const std::string& key, const topic_name& topic) {
+  std::vector<cafmq::query_messages> queries;
+  for (const auto name : {timer_topic, schedule_topic, half_topic, parked_topic})
+    queries.push_back({{std::string{name}}, key, 64});
+  const auto is_forbidden = [](const caf::expected<found_messages>& answer) {
+    return !answer && code_of(answer.error()) == errc::no_permission;
+  };
+  std::optional<received_message> newest;
+  for (const auto& broker : masters) {
+    auto answers = cluster.ask_many<found_messages>(broker, queries);
+    // A query in all topics needs no permission, and returns what the user may read.
+    if (std::ranges::any_of(answers, is_forbidden))
+      answers = {cluster.try_broker<found_messages>(broker, cafmq::query_messages{{}, key, 1'024})};
+    for (const auto& answer : answers) {
+      if (!answer && code_of(answer.error()) == errc::topic_not_exist) continue;
+      if (!answer) refuse(broker, answer.error());
+      for (auto& one : unpack(answer->records, broker.name))
+        if (has_key(one, key) && !is_open_to_clients({std::string{one.queue_topic()}})
+            && destination_of(one) == topic
+            && (!newest || newest->store_timestamp() <= one.store_timestamp()))
+          newest = std::move(one);
+    }
+  }
+  return newest;
+}
+
 /// Below the default of maxMsgsNumBatch, so that one more shows that the list is incomplete.
 constexpr std::int32_t repeats_listed_max = 50;
 
@@ -261,7 +276,37 @@ std::int32_t note_limit_of(const cluster_questions& cluster, const broker_info& 
   return std::min(limit, repeats_listed_max + 1);
 }
 
+/// `first_id`: is set if the id is that of a repeat.
+std::optional<received_message> find_by_id(const cluster_questions& cluster, const std::string& id,
+                                           const topic_name& topic, std::string& first_id) {
+  if (auto found = at_offset_id(cluster, id)) return found;
+  // A unique key looks like an offset id, but its address is that of a client.
+  const auto masters = cluster.masters();
+  auto found = newest_with_key(cluster, masters, id, topic);
+  // A repeat can have left a half message, or its client's trace.
+  const bool may_be_repeat =
+    !found || (topic.value.empty() && !is_application_topic({std::string{found->queue_topic()}}));
+  const auto repeat = may_be_repeat ? note_of_repeat(cluster, masters, id, topic) : std::nullopt;
+  if (!repeat)
+    return found || topic.value.empty() ? found : waiting_with_key(cluster, masters, id, topic);
+  first_id = repeat->first_id;
+  for (const auto& within : {repeat->topic, topic_name{}}) // the first copy may still wait
+    if (auto first = newest_with_key(cluster, masters, first_id, within)) return first;
+  return std::nullopt;
+}
+
 } // namespace
+
+std::vector<std::string> spellings_of_id(std::string_view id) {
+  constexpr std::string_view blanks = " \t\r\n";
+  id.remove_prefix(std::min(id.find_first_not_of(blanks), id.size()));
+  id.remove_suffix(id.size() - (id.find_last_not_of(blanks) + 1));
+  std::string capitals{id};
+  for (auto& one : capitals)
+    one = static_cast<char>(std::toupper(static_cast<unsigned char>(one)));
+  if (capitals == id) return {capitals};
+  return {std::string{id}, capitals};
+}
 
 void refuse_not_found(const std::string& text, const std::vector<unreachable_broker>& missing) {
   if (missing.empty()) refuse(errc::message_not_found, text);
@@ -271,28 +316,18 @@ void refuse_not_found(const std::string& text, const std::vector<unreachable_bro
 
 received_message view_message(const cluster_questions& cluster, const std::string& id,
                               const topic_name& topic) {
-  if (auto found = at_offset_id(cluster, id)) return std::move(*found);
-  // A unique key looks like an offset id, but its address is that of a client.
-  const auto masters = cluster.masters();
-  const auto found = newest_with_key(cluster, masters, id, topic);
-  // A repeat can have left a half message, or its client's trace.
-  const bool may_be_repeat =
-    !found || (topic.value.empty() && !is_application_topic({std::string{found->queue_topic()}}));
-  const auto repeat = may_be_repeat ? note_of_repeat(cluster, masters, id, topic) : std::nullopt;
-  if (found && !repeat) return *found;
-  if (repeat) // the first copy may still wait for its time
-    for (const auto& within : {repeat->topic, topic_name{}})
-      if (auto first = newest_with_key(cluster, masters, repeat->first_id, within))
-        return std::move(*first);
+  std::string first_id;
+  for (const auto& spelling : spellings_of_id(id))
+    if (auto found = find_by_id(cluster, spelling, topic, first_id)) return std::move(*found);
   // Brokers leave out the messages of other topics.
   const auto& user = cluster.core().config().access_key;
   const auto scope = user.empty() ? "" : " in the topics that user " + user + " may read";
-  refuse_not_found((repeat
-                      ? "message " + id + " was a repeat, and there is no first copy with the id "
-                          + repeat->first_id
-                      : "there is no message with the id " + id)
-                     + scope,
-                   cluster.find_masters().missing);
+  refuse_not_found(
+    (!first_id.empty()
+       ? "message " + id + " was a repeat, and there is no first copy with the id " + first_id
+       : "there is no message with the id " + id)
+      + scope,
+    cluster.find_masters().missing);
 }
 
 /// After a drain, its target has the later notes. So all masters are asked.
@@ -337,20 +372,48 @@ message_recalled recall_message(const cluster_questions& cluster, const std::str
 std::vector<received_message> query_messages(const cluster_questions& cluster,
                                              const topic_name& topic, const std::string& key,
                                              int count_max, wall_time_ms begin, wall_time_ms end) {
+  if (key.empty() || count_max < 1 || begin > end)
+    refuse(errc::invalid_parameter, "a key query needs a key, a count and a non-empty time range");
   std::vector<received_message> found;
-  const auto shown = cluster.route(topic);
-  tier_outage outage;
-  for (const auto& part : shown.queues) {
-    const auto broker = master_or_refuse(shown, part.broker);
-    const auto answer = cluster.try_broker<found_messages>(
-      broker, cafmq::query_messages{topic, key, count_max, begin, end});
-    if (!outage.accepts(broker, answer)) continue;
-    for (auto& message : unpack(answer->records, part.broker))
-      if (has_key(message, key)) found.push_back(std::move(message)); // the index holds hashes
+  message_query query{topic, list_order::newest_first, key, {begin, end}};
+  refuse_gaps(message_cursor{cluster, query}.gaps()); // also of brokers that have left the route
+  const auto route = cluster.route(topic);
+  for (const auto& part : route.queues) {
+    query.broker = part.broker.value;
+    const auto newest = collect(cluster, query, count_max);
+    found.insert(found.end(), newest.rbegin(), newest.rend());
   }
-  if (found.empty()) outage.refuse_if_any();
   std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
   return found;
+}
+
+key_topics topics_with_key(const cluster_questions& cluster, const std::string& key,
+                           const std::function<bool(const received_message&)>& accepts) {
+  const auto [masters, missing] = cluster.find_masters();
+  listing::context list{cluster, {}};
+  for (const auto& one : missing)
+    list.add_gap({.broker = one.broker, .problem = one.problem, .missing_ms = one.missing_ms});
+  std::set<std::string> topics;
+  for (const auto& broker : masters) {
+    std::vector answers{cluster.try_broker<found_messages>(broker, cafmq::query_messages{{}, key})};
+    if (!answers.front()) { // it has too many for one response
+      std::vector<cafmq::query_messages> each;
+      for (const auto& topic : all_topics(cluster))
+        each.push_back({topic, key, 2});
+      answers = cluster.ask_many<found_messages>(broker, each);
+    }
+    for (const auto& answer : answers) {
+      if (!answer && !lacks_notes(answer.error())) list.add_failure(broker, answer.error());
+      if (!answer) continue;
+      for (const auto& one : unpack(answer->records, broker.name)) {
+        const topic_name topic{std::string{one.queue_topic()}};
+        if (has_key(one, key) && accepts(one))
+          topics.insert(is_open_to_clients(topic) ? topic.value : destination_of(one).value);
+      }
+    }
+  }
+  topics.erase("");
+  return {{topics.begin(), topics.end()}, std::move(list.gaps)};
 }
 
 std::optional<keyed_message> newest_of_key(const cluster_questions& cluster,
@@ -378,50 +441,34 @@ std::vector<received_message> messages_between(const cluster_questions& cluster,
                                                const topic_name& topic, wall_time_ms begin,
                                                wall_time_ms end, int count_max,
                                                std::size_t bytes_max) {
-  std::vector<received_message> found;
-  const auto limit = static_cast<std::size_t>(std::max(count_max, 0));
-  const auto shown = cluster.route(topic);
-  for (const auto& part : shown.queues) {
-    const auto broker = master_or_refuse(shown, part.broker);
-    for (std::int32_t queue = 0; queue < part.read_queues; ++queue) {
-      add_messages_between(cluster, broker, topic, {queue}, begin, end, limit, bytes_max, found);
-      std::ranges::stable_sort(found, {}, &received_message::store_timestamp);
-      std::size_t kept = 0;
-      for (std::size_t bytes = 0; kept < std::min(found.size(), limit) && bytes < bytes_max; ++kept)
-        bytes += static_cast<std::size_t>(found[kept].store_size());
-      // Later queues must not fill the list with messages behind those that it leaves out.
-      if (kept > 0 && kept < found.size()) end = found[kept - 1].store_timestamp();
-      found.resize(kept);
-    }
-  }
-  return found;
+  return collect(cluster, {.topic = topic, .stored = {begin, end}}, count_max, bytes_max);
 }
 
 std::vector<received_message> messages_at(const cluster_questions& cluster,
                                           const message_queue& queue, std::int64_t offset,
                                           int count_max) {
-  const auto shown = cluster.route(queue.topic);
-  const bool anywhere = queue.broker.value.empty();
   std::vector<received_message> found;
-  for (const auto& part : shown.queues) {
-    if (!anywhere && part.broker != queue.broker) continue;
-    const auto broker = master_or_refuse(shown, part.broker);
-    const auto answer = pull(cluster, broker, queue.topic, queue.id, {offset}, count_max);
-    if (!answer && code_of(answer.error()) == errc::invalid_parameter && anywhere)
-      continue; // another broker may have that queue
-    if (!answer) refuse(broker, answer.error());
-    if (answer->status != pull_status::found) continue;
-    for (auto& message : unpack(answer->records, part.broker))
-      if (static_cast<int>(found.size()) < count_max) found.push_back(std::move(message));
+  const bool is_anywhere = queue.broker.value.empty();
+  const auto described = describe_topic(cluster, queue.topic);
+  for (const auto& one : described.unreachable)
+    if (is_anywhere || one.queues.broker == queue.broker)
+      refuse(errc::broker_not_exist, "broker " + one.queues.broker.value + ": " + one.problem);
+  message_query query{.topic = queue.topic, .queue = queue.id.value, .first_offset = offset};
+  bool has_broker = false, has_queue = false;
+  for (const auto& one : described.queues) {
+    if (!is_anywhere && one.queue.broker != queue.broker) continue;
+    has_broker = true;
+    has_queue |= one.queue.id == queue.id;
+    if (one.queue.id != queue.id || offset < one.bounds.min.value) continue;
+    query.broker = one.queue.broker.value;
+    if (const auto rest = count_max - static_cast<int>(found.size()); rest > 0)
+      std::ranges::move(collect(cluster, query, rest), std::back_inserter(found));
   }
+  if (!is_anywhere && has_broker && !has_queue)
+    refuse(errc::invalid_parameter, "topic " + queue.topic.value + " has no queue "
+                                      + std::to_string(queue.id.value) + " on broker "
+                                      + queue.broker.value);
   return found;
-}
-
-queue_page read_page(const cluster_questions& cluster, const broker_info& master,
-                     const message_queue& queue, std::int64_t from, int count_max) {
-  const auto answer = pull(cluster, master, queue.topic, queue.id, {from}, count_max);
-  if (!answer) refuse(master, answer.error());
-  return {unpack(answer->records, master.name), answer->next.value};
 }
 
 } // namespace cafmq::administration

@@ -1,10 +1,14 @@
 #pragma once
 
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "messages/admin/message_queries.hpp"
 #include "runtime/admin/cluster_questions.hpp"
+#include "runtime/admin/message_cursor.hpp"
+#include "runtime/admin/scheduled_requests.hpp"
 
 namespace cafmq::administration {
 
@@ -14,15 +18,24 @@ namespace cafmq::administration {
 [[noreturn]] void refuse_not_found(const std::string& text,
                                    const std::vector<unreachable_broker>& missing);
 
+/// If `topic` has no such message, it returns the timer, delayed message or half message that waits
+/// for that topic.
 received_message view_message(const cluster_questions& cluster, const std::string& id,
                               const topic_name& topic);
 /// Sets `repeats` and `has_more_repeats` for the message of `life`.
 void add_repeats(const cluster_questions& cluster, message_life& life);
 message_recalled recall_message(const cluster_questions& cluster, const std::string& id);
 
-// In scheduled_requests.cpp.
-scheduled_list scheduled_messages(const cluster_questions& cluster, const scheduled_query& query);
-message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one);
+/// As it was typed, without blanks around it; then in capitals, if that differs.
+std::vector<std::string> spellings_of_id(std::string_view id);
+
+struct key_topics {
+  std::vector<std::string> topics; ///< sorted; a message that waits counts for its destination
+  std::vector<list_gap> gaps;
+};
+/// The topics in which an accepted message has this key.
+key_topics topics_with_key(const cluster_questions& cluster, const std::string& key,
+                           const std::function<bool(const received_message&)>& accepts);
 
 std::vector<received_message> query_messages(const cluster_questions& cluster,
                                              const topic_name& topic, const std::string& key,
@@ -34,14 +47,6 @@ std::vector<received_message> messages_between(const cluster_questions& cluster,
 std::vector<received_message> messages_at(const cluster_questions& cluster,
                                           const message_queue& queue, std::int64_t offset,
                                           int count_max);
-
-struct queue_page {
-  std::vector<received_message> messages;
-  std::int64_t next = 0; ///< where the next read begins
-};
-/// One pull, which can return fewer messages than there are.
-queue_page read_page(const cluster_questions& cluster, const broker_info& master,
-                     const message_queue& queue, std::int64_t from, int count_max);
 
 struct keyed_message {
   received_message message;

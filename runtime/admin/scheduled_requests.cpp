@@ -1,60 +1,79 @@
+#include "runtime/admin/scheduled_requests.hpp"
+
 #include <algorithm>
-#include <memory>
+#include <map>
+#include <utility>
 
 #include "messages/codec/delayed_records.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
-#include "messages/scheduled.hpp"
-#include "runtime/admin/message_questions.hpp"
 
 namespace cafmq::administration {
 
-namespace {
-
-void add_scheduled(const scheduled_page& page, const broker_name& broker,
-                   const scheduled_query& query, scheduled_list& to) {
-  const auto name = std::make_shared<const std::string>(broker.value);
-  const auto former = std::ssize(to.messages);
-  std::size_t number = 0;
-  const auto* end = page.records.data();
-  for_each_record(page.records.span(), [&](const record_view& record) {
-    const auto* const start = std::exchange(end, end + record.size);
-    const auto due = page.due.at(number++);
-    topic_name topic{own_topic_of(record.properties)};
-    if (!is_retry_topic(topic) || query.with_retries
-        || topic == query.topic) // one must not keep its whole page
-      to.messages.push_back({{byte_block{{start, end}}, 0, name},
-                             topic,
-                             due,
-                             record.topic == timer_topic && !is_retry_topic(topic)});
-  });
-  std::ranges::stable_sort(to.messages.begin() + former, to.messages.end(), {},
-                           &scheduled_message::due);
-  std::ranges::inplace_merge(to.messages, to.messages.begin() + former, {},
-                             &scheduled_message::due);
-  to.has_more |= to.messages.size() > query.count_max;
-  to.messages.resize(std::min(to.messages.size(), query.count_max));
+topic_name destination_of(const received_message& waiting) {
+  return {std::string{waiting.property("REAL_TOPIC")}};
 }
 
-} // namespace
+message_recalled delivery_of_timer(const received_message& timer) {
+  if (timer.queue_topic() != timer_topic) return {};
+  std::string due;
+  append_property(due, "TIMER_OUT_MS", timer.property("TIMER_OUT_MS"));
+  return {destination_of(timer), timer_code(due)};
+}
+
+message_query list_of_scheduled(const scheduled_query& query) {
+  return {.topic = query.topic,
+          .key = query.key,
+          .due = time_range{query.due_from, query.due_until},
+          .accepts = [is_any = query.with_retries || !query.topic.value.empty()](auto& message) {
+            return is_any || !is_retry_topic(destination_of(message));
+          }};
+}
+
+scheduled_message as_scheduled(const listed_message& listed) {
+  auto topic = destination_of(listed.message);
+  const bool is_timer = listed.message.queue_topic() == timer_topic && !is_retry_topic(topic);
+  return {listed.message, std::move(topic), listed.due, is_timer};
+}
+
+earliest_messages earliest_scheduled(const cluster_questions& cluster, message_query query,
+                                     std::size_t count_max, const page_limits& limits) {
+  if (count_max == 0) refuse(errc::invalid_parameter, "ask for at least one message");
+  earliest_messages result;
+  std::multimap<wall_time_ms, listed_message> earliest;
+  auto masters = cluster.find_masters();
+  if (const auto& wanted = query.broker; !wanted.empty()) {
+    std::erase_if(masters.there, [&](const auto& one) { return one.name.value != wanted; });
+    std::erase_if(masters.missing, [&](const auto& one) { return one.broker.value != wanted; });
+  }
+  for (const auto& one : masters.missing)
+    result.gaps.push_back(
+      {.broker = one.broker, .problem = one.problem, .missing_ms = one.missing_ms});
+  for (const auto& master : masters.there) {
+    query.broker = master.name.value;
+    message_cursor cursor{cluster, query};
+    auto end = cursor.read(limits, [&](const listed_message& one) {
+      earliest.emplace(one.due, one);
+      if (earliest.size() <= count_max) return;
+      earliest.erase(std::prev(earliest.end()));
+      result.has_more = true;
+      query.due->end = earliest.rbegin()->first - 1;
+      cursor.limit_due(query.due->end);
+    });
+    result.is_partial |= !end.is_last();
+    std::ranges::move(end.gaps, std::back_inserter(result.gaps));
+  }
+  for (const auto& [due, one] : earliest)
+    result.messages.push_back(as_scheduled(one));
+  return result;
+}
 
 scheduled_list scheduled_messages(const cluster_questions& cluster, const scheduled_query& query) {
-  if (query.count_max == 0) refuse(errc::invalid_parameter, "ask for at least one message");
-  scheduled_list result;
-  result.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
-    list_scheduled request{query.topic, query.key, query.due_from, query.due_until};
-    for (std::size_t asked = 0; asked < query.requests_max; ++asked) {
-      if (result.has_more) request.due_until = result.messages.back().due - 1;
-      const auto page = cluster.ask_broker<scheduled_page>(broker, request);
-      add_scheduled(page, broker.name, query, result);
-      if (page.is_last) return;
-      if (page.next <= request.from)
-        refuse(broker, make_error(errc::io_error, "the scheduled messages cannot be read now"));
-      request.from = page.next;
-    }
-    result.is_partial = true;
-  });
-  return result;
+  const auto requests = std::min<std::size_t>(query.requests_max, INT64_MAX);
+  auto found = earliest_scheduled(cluster, list_of_scheduled(query), query.count_max,
+                                  {.requests = static_cast<std::int64_t>(requests)});
+  return {std::move(found.messages), found.has_more, found.is_partial, unreachable_in(found.gaps)};
 }
 
 message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one) {

@@ -234,6 +234,109 @@ void add_retained_matches(const store_contents& contents, const query_messages& 
   }
 }
 
+struct page_positions {
+  std::vector<log_position> ascending;
+  log_position next; ///< none from here on is left out
+};
+
+/// The newest `count_max` entries of a page, in the index and in the retained files.
+caf::expected<page_positions> positions_of_page(const store_contents& contents,
+                                                const query_messages& query,
+                                                std::size_t count_max) {
+  const auto before = query.page->before, log_begin = contents.log.read_begin();
+  index_query wanted{key_hash(query.topic, query.key), query.begin, query.end, count_max};
+  wanted.before = before;
+  page_positions page;
+  auto& found = page.ascending;
+  if (before > log_begin) {
+    auto indexed = contents.index.find(wanted);
+    if (!indexed) return indexed.error();
+    found = std::move(*indexed);
+    if (wanted.steps_left < 0) page.next = wanted.stopped_at + 1;
+    if (page.next >= before) return too_long_search();
+    if (wanted.is_full || found.size() == count_max) page.next = found.front();
+    if (page.next < log_begin) page.next = {};
+    std::erase_if(found, [=](log_position one) { return one < log_begin; });
+  }
+  const auto retained = contents.sealed.retained.snapshot();
+  if (page.next.value == 0)
+    for (const auto& file : retained->files())
+      file->find(wanted.hash, found);
+  std::erase_if(found, [&](log_position one) { return one >= before || one < page.next; });
+  std::ranges::sort(found);
+  found.erase(std::unique(found.begin(), found.end()), found.end());
+  if (found.size() > count_max) {
+    found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(count_max));
+    page.next = found.front();
+  }
+  return page;
+}
+
+caf::expected<key_page> local_page(const store_view& view, const store_contents& contents,
+                                   const query_messages& query) {
+  constexpr std::int32_t skips_max = 1 << 16;
+  if (query.skips > 0) {
+    const auto count = static_cast<std::size_t>(std::min(query.skips, skips_max));
+    const auto skipped = positions_of_page(contents, query, count);
+    if (!skipped) return skipped.error();
+    if (skipped->next.value > 0) return key_page{.next = skipped->next};
+  }
+  const auto found =
+    positions_of_page(contents, query, static_cast<std::size_t>(std::max(query.count_max, 1)));
+  if (!found) return found.error();
+  key_page page{.next = found->next};
+  std::size_t bytes = 0;
+  for (auto at = found->ascending.rbegin(); at != found->ascending.rend(); ++at) {
+    if (const auto one = view.view_message(*at))
+      bytes += (page.records[*at] = one->records).size();
+    else if (code_of(one.error()) == errc::message_damaged)
+      page.lacks_corrupt = true;
+    else if (code_of(one.error()) != errc::message_not_found)
+      return one.error();
+    if (bytes < key_page::bytes_max) continue;
+    page.next = *at;
+    break;
+  }
+  return page;
+}
+
+/// A page has messages of the log or of the tier, so that an outage of the tier hides no others.
+caf::expected<key_page> read_key_page(const store_view& view, const store_contents& contents,
+                                      const query_messages& query, tier_access* tier) {
+  if (!contents.opened_with.message_index_enable)
+    return make_error(errc::not_supported, "a search by key needs store.messageIndexEnable");
+  auto page = local_page(view, contents, query);
+  const auto log_begin = contents.log.read_begin(); // afterwards, because segments go meanwhile
+  const auto catalog = contents.sealed.tier.catalog();
+  if (!page || page->next > log_begin || tier == nullptr || query.skips_tier
+      || !may_be_tiered(query.topic)
+      || (catalog->queues.empty() && !contents.sealed.tier.is_incomplete))
+    return page;
+  caf::expected<key_page> older{key_page{.next = log_begin}};
+  if (query.page->before <= log_begin)
+    older = contents.sealed.tier.is_incomplete
+              ? catalog_incomplete()
+              : tier_reader{*catalog, tier}.find_page(query, key_hash(query.topic, query.key));
+  if (!older) return older;
+  for (const auto& one : older->records)
+    if (is_readable_in_tier(contents, one.second)) page->records.insert(one);
+  page->next = std::max(page->next, older->next);
+  page->records.erase(page->records.begin(), page->records.lower_bound(page->next));
+  page->lacks_corrupt |= older->lacks_corrupt;
+  return page;
+}
+
+found_messages response_of(const key_page& page, const key_cursor& asked) {
+  byte_block::bytes bytes;
+  key_cursor next{page.next, asked.stored_max};
+  for (const auto& [position, record] : page.records) {
+    bytes.insert(bytes.end(), record.data(), record.data() + record.size());
+    next.stored_max = std::min(next.stored_max, check_record(record.span()).record.store_timestamp);
+  }
+  return {static_cast<std::int32_t>(page.records.size()), without_checksums(std::move(bytes)),
+          page.next.value > 0 ? std::optional{next} : std::nullopt, page.lacks_corrupt};
+}
+
 } // namespace
 
 caf::expected<new_key_copies> without_outdated_copies(const store_contents& contents,
@@ -313,6 +416,11 @@ caf::expected<found_messages> store_view::view_message(log_position position,
 
 caf::expected<found_messages> store_view::query(const query_messages& query,
                                                 tier_access* tier) const {
+  if (query.page) {
+    const auto page = read_key_page(*this, *contents_, query, tier);
+    if (!page) return page.error();
+    return response_of(*page, *query.page);
+  }
   if (query.wants_latest)
     if (auto latest =
           find_latest(*contents_, query,

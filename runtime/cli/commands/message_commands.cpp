@@ -3,10 +3,15 @@
 #include <charconv>
 #include <cstdio>
 #include <memory>
+#include <optional>
 
 #include "messages/codec/base64.hpp"
 #include "messages/received_message.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/changes/recall_plan.hpp"
+#include "runtime/admin/scheduled_requests.hpp"
+#include "runtime/cli/change_command.hpp"
+#include "runtime/cli/message_listing.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/message_text.hpp"
 #include "runtime/format/printable.hpp"
@@ -17,7 +22,7 @@ namespace cafmq::program {
 
 namespace {
 
-struct message_options : client_options {
+struct message_options : change_options {
   std::string id;
   std::string topic;
   std::string key;
@@ -27,10 +32,8 @@ struct message_options : client_options {
   std::string broker;
   int queue = -1;
   std::int64_t offset = -1;
-  int count = 32;
+  list_options list;
 };
-
-constexpr const char* scheduled_gap = "its scheduled messages are not searched";
 
 std::string body_cell(const received_message& message) {
   constexpr std::size_t body_columns = 40;
@@ -70,31 +73,30 @@ std::string scheduled_line(const received_message& message, const topic_name& to
     .str();
 }
 
-void print_scheduled(const message_options& options, const scheduled_list& found) {
-  text_table table{{"scheduled for", "topic", "broker", "message id", "keys", "tags", "body"}};
-  for (const auto& [message, topic, due, can_be_recalled] : found.messages) {
-    if (options.json) print(scheduled_line(message, topic, due, can_be_recalled) + "\n");
-    table.add({readable_time(due), topic.value, message.broker(), message.msg_id(),
-               std::string{message.keys()}, std::string{message.tags()}, body_cell(message)});
-  }
-  if (!options.json) print(table.render());
-  if (found.has_more)
-    std::fputs("cafmq: more messages are scheduled; raise --count to see them\n", stderr);
+row_printer scheduled_printer() {
+  return row_printer{{"scheduled for", "topic", "broker", "message id", "keys", "tags", "body"}};
 }
 
-exit_code print_found(const message_options& options, const std::vector<received_message>& found,
-                      const std::string& wanted) {
-  if (found.empty()) throw command_failed(exit_code::not_found, "nothing found: " + wanted);
-  text_table table{{"broker", "queue", "offset", "message id", "keys", "tags", "stored", "body"}};
-  for (const auto& message : found) {
-    if (options.json) print(message_line(message) + "\n");
-    table.add({message.broker(), std::to_string(message.queue_id()),
-               std::to_string(message.queue_offset()), message.msg_id(),
-               std::string{message.keys()}, std::string{message.tags()},
-               readable_time(message.store_timestamp()), body_cell(message)});
-  }
-  if (!options.json) print(table.render());
-  return exit_code::ok;
+void print_scheduled(const message_options& options, const scheduled_message& one,
+                     row_printer& printer) {
+  const auto [message, topic, due, can_be_recalled] =
+    one; // a copy takes its decompressed body away
+  if (options.json)
+    printer.add_line(scheduled_line(message, topic, due, can_be_recalled));
+  else
+    printer.add_row({readable_time(due), topic.value, message.broker(), message.msg_id(),
+                     std::string{message.keys()}, std::string{message.tags()}, body_cell(message)});
+}
+
+void print_stored(const message_options& options, const received_message& message,
+                  row_printer& printer) {
+  if (options.json)
+    printer.add_line(message_line(message));
+  else
+    printer.add_row({message.broker(), std::to_string(message.queue_id()),
+                     std::to_string(message.queue_offset()), message.msg_id(),
+                     std::string{message.keys()}, std::string{message.tags()},
+                     readable_time(message.store_timestamp()), body_cell(message)});
 }
 
 wall_time_ms time_or(const std::string& text, wall_time_ms otherwise, const char* option) {
@@ -116,166 +118,166 @@ exit_code show_message(const message_options& options) {
   return exit_code::ok;
 }
 
-/// A search leaves out what a broker cannot read. Call it afterwards: it may have found that.
+/// The key index may lack the messages that a broker cannot read.
 void warn_of_unreadable(admin& cluster) {
   const auto brokers = cluster.brokers();
   if (!brokers) return;
   for (const auto& broker : *brokers) {
     if (broker.id != 0) continue;
     const auto found = cluster.findings(broker);
-    const auto has = [&](store_finding::type kind) {
-      return found && std::ranges::count(*found, kind, &store_finding::kind) > 0;
-    };
-    if (has(store_finding::type::tier))
-      std::fprintf(stderr,
-                   "cafmq: the tier of broker %s has a problem, so older messages may be missing; "
-                   "run cafmq doctor\n",
-                   broker.name.value.c_str());
-    if (has(store_finding::type::damage))
+    if (found && std::ranges::count(*found, store_finding::type::damage, &store_finding::kind) > 0)
       std::fprintf(stderr,
                    "cafmq: broker %s has corrupt messages, which are not shown; run cafmq doctor\n",
                    broker.name.value.c_str());
   }
 }
 
-exit_code find_by_offset(admin& cluster, const message_options& options) {
-  const message_queue queue{{options.topic}, {options.broker}, {options.queue}};
-  const auto found = value_or_fail(cluster.messages_at(queue, options.offset, options.count));
-  warn_of_unreadable(cluster);
-  return print_found(options, found,
-                     "queue " + std::to_string(options.queue) + " has no message at offset "
-                       + std::to_string(options.offset));
-}
+/// The scheduled messages that a command shows.
+class scheduled_part {
+public:
+  /// With --all it prints them at once. Else it holds the earliest.
+  scheduled_part(const message_options& options, admin& cluster, const message_query& query)
+      : options_(options) {
+    if (!options.list.all) {
+      held_ = administration::earliest_scheduled(questions_of(cluster), query,
+                                                 static_cast<std::size_t>(options.list.count));
+      return;
+    }
+    auto printer = scheduled_printer();
+    auto end = message_cursor{questions_of(cluster), query}.read({}, [&](const auto& one) {
+      print_scheduled(options, administration::as_scheduled(one), printer);
+    });
+    printer.flush();
+    printed_ = end.count;
+    held_.gaps = std::move(end.gaps);
+  }
 
-/// A missing broker may have what is looked for.
-void warn_of_missing(admin& cluster, const message_options& options) {
-  for (const auto& topic : value_or_fail(cluster.topic_summaries(options.topic, true)))
-    for (const auto& queues : topic.missing)
-      std::fprintf(stderr,
-                   "cafmq: broker %s is missing; its messages of topic %s are not searched\n",
-                   queues.broker.value.c_str(), topic.topic.value.c_str());
-}
+  /// A message that is delivered after this search is shown only as delivered.
+  void drop_delivered(const received_message& stored) {
+    std::erase_if(held_.messages, [&](const scheduled_message& one) {
+      return stored.store_timestamp() >= one.due && stored.msg_id() == one.message.msg_id();
+    });
+  }
 
-/// A message that is delivered between the two searches is found by both, and shown once.
-exit_code find_by_key(admin& cluster, const message_options& options, wall_time_ms begin,
-                      wall_time_ms end) {
-  const auto& key = options.key.empty() ? options.unique_key : options.key;
-  auto listed = cluster.scheduled_messages(
-    {.topic = {options.topic}, .key = key, .count_max = static_cast<std::size_t>(options.count)});
-  const auto stored =
-    value_or_fail(cluster.query_messages({options.topic}, key, options.count, begin, end));
-  warn_of_unreadable(cluster);
-  if (!listed)
-    std::fprintf(stderr, "cafmq: scheduled messages are not searched: %s\n",
-                 listed.message().c_str());
-  auto waiting = listed ? std::move(*listed) : scheduled_list{};
-  end_with(waiting.unreachable, scheduled_gap);
-  std::erase_if(waiting.messages, [&](const scheduled_message& one) {
-    const auto is_its_delivery = [&](const received_message& other) {
-      return other.msg_id() == one.message.msg_id() && other.store_timestamp() >= one.due;
-    };
-    return one.message.store_timestamp() < begin || one.message.store_timestamp() > end
-           || std::ranges::any_of(stored, is_its_delivery);
-  });
-  if (!stored.empty() || waiting.messages.empty())
-    print_found(options, stored, "topic " + options.topic + " has no message with the key " + key);
-  if (!waiting.messages.empty()) print_scheduled(options, waiting);
-  return exit_code::ok;
-}
+  /// Returns how many it has printed in all.
+  std::int64_t print_held() const {
+    auto printer = scheduled_printer();
+    for (const auto& one : held_.messages)
+      print_scheduled(options_, one, printer);
+    printer.flush();
+    if (held_.has_more)
+      std::fputs("cafmq: more messages are scheduled; raise --count, or use --all\n", stderr);
+    return printed_ + std::ssize(held_.messages);
+  }
 
-exit_code find_by_time(admin& cluster, const message_options& options, wall_time_ms begin,
-                       wall_time_ms end) {
-  const auto found =
-    value_or_fail(cluster.messages_between({options.topic}, begin, end, options.count));
-  warn_of_unreadable(cluster);
-  return print_found(options, found,
-                     "topic " + options.topic + " has no message in this time range");
-}
+  const std::vector<list_gap>& gaps() const { return held_.gaps; }
 
-exit_code find_messages(const message_options& options) {
-  const bool by_key = !options.key.empty() || !options.unique_key.empty();
+private:
+  const message_options& options_;
+  administration::earliest_messages held_;
+  std::int64_t printed_ = 0;
+};
+
+message_query search_of(const message_options& options) {
+  message_query query{
+    .topic = {options.topic},
+    .key = options.key.empty() ? options.unique_key : options.key,
+    .stored = {time_or(options.begin, 0, "--begin"), time_or(options.end, INT64_MAX, "--end")},
+    .broker = options.broker,
+    .first_offset = std::max<std::int64_t>(options.offset, 0)};
+  if (options.queue >= 0) query.queue = options.queue;
   const bool by_offset = options.queue >= 0 && options.offset >= 0;
   const bool by_time = !options.begin.empty() || !options.end.empty();
-  if (by_offset == (by_key || by_time) || by_offset != (options.queue >= 0 || options.offset >= 0))
+  if (by_offset == (!query.key.empty() || by_time)
+      || by_offset != (options.queue >= 0 || options.offset >= 0))
     throw command_failed(
       exit_code::wrong_use,
       "specify which messages: --begin TIME, --key KEY, or --queue and --offset");
-  const auto begin = time_or(options.begin, 0, "--begin");
-  const auto end = time_or(options.end, INT64_MAX, "--end");
-  auto cluster = open_admin(options);
-  try {
-    if (by_offset) return find_by_offset(cluster, options);
-    warn_of_missing(cluster, options);
-    return (by_key ? find_by_key : find_by_time)(cluster, options, begin, end);
-  } catch (const command_failed& failed) {
-    if (failed.code != exit_code::not_found) throw;
-    const auto absent =
-      absent_with_topic(cluster, options.topic, {.broker = by_offset ? options.broker : ""});
-    if (absent.empty()) throw;
-    throw command_failed(failed.code, "no reachable broker has such a message; but "
-                                        + absent.front().problem
-                                        + ", so try again when it is back");
-  }
+  return query;
 }
 
-/// Throws command_failed if all masters have responded, and have none.
-scheduled_list scheduled_or_fail(admin& cluster, const message_options& options,
-                                 std::size_t count_max) {
-  auto found = value_or_fail(cluster.scheduled_messages({{options.topic},
-                                                         options.key,
-                                                         time_or(options.begin, 0, "--begin"),
-                                                         time_or(options.end, INT64_MAX, "--end"),
-                                                         count_max}));
-  if (found.messages.empty() && found.unreachable.empty())
-    throw command_failed(exit_code::not_found, "nothing found: no such message is scheduled");
-  return found;
+[[noreturn]] void fail_without_match(const message_query& query,
+                                     const std::vector<list_gap>& gaps) {
+  for (const auto& gap : gaps)
+    if (gap.code == errc::broker_not_exist)
+      throw command_failed(exit_code::not_found, "no reachable broker has such a message; but "
+                                                   + gap.problem
+                                                   + ", so try again when it is back");
+  if (report_gaps(gaps) != exit_code::ok)
+    throw command_failed(exit_code::failed, "no message that could be read matches");
+  const auto topic = "nothing found: topic " + query.topic.value + " has no message ";
+  if (!query.key.empty())
+    throw command_failed(exit_code::not_found, topic + "with the key " + query.key);
+  if (!query.queue) throw command_failed(exit_code::not_found, topic + "in this time range");
+  throw command_failed(exit_code::not_found, "nothing found: queue " + std::to_string(*query.queue)
+                                               + " has no message at offset "
+                                               + std::to_string(query.first_offset));
+}
+
+exit_code print_search(const message_options& options, admin& cluster, const message_query& query) {
+  std::optional<scheduled_part> scheduled;
+  if (!query.key.empty()) {
+    auto waiting = query;
+    waiting.due = time_range{};
+    // Before the topic is read, so that a message which is delivered meanwhile is not missed.
+    const auto listed = result_of([&] {
+      scheduled.emplace(options, cluster, waiting);
+      return done{};
+    });
+    if (!listed)
+      std::fprintf(stderr, "cafmq: scheduled messages are not searched: %s\n",
+                   printable_line(listed.message()).c_str());
+  }
+  row_printer printer{
+    {"broker", "queue", "offset", "message id", "keys", "tags", "stored", "body"}};
+  auto end = message_cursor{questions_of(cluster), query}.read(
+    limits_of(options.list), [&](const listed_message& one) {
+      print_stored(options, one.message, printer);
+      if (scheduled) scheduled->drop_delivered(one.message);
+    });
+  printer.flush();
+  const auto count = end.count + (scheduled ? scheduled->print_held() : 0);
+  // A missing broker that lacks the topic has no timers for it either.
+  for (const auto& gap : scheduled ? scheduled->gaps() : std::vector<list_gap>{})
+    if (gap.code != errc::broker_not_exist
+        && !std::ranges::count(end.gaps, gap.broker, &list_gap::broker))
+      end.gaps.push_back(gap);
+  if (!query.key.empty()) warn_of_unreadable(cluster);
+  if (count == 0) fail_without_match(query, end.gaps);
+  return end_list(end);
+}
+
+exit_code find_messages(const message_options& options) {
+  const auto query = search_of(options);
+  auto cluster = open_admin(options);
+  auto outcome = result_of([&] { return print_search(options, cluster, query); });
+  if (outcome.code() == errc::invalid_parameter) // there is no such broker or queue
+    throw command_failed(exit_code::not_found, outcome.message());
+  return value_or_fail(std::move(outcome));
 }
 
 exit_code show_scheduled(const message_options& options) {
+  const auto query = administration::list_of_scheduled({{options.topic},
+                                                        options.key,
+                                                        time_or(options.begin, 0, "--begin"),
+                                                        time_or(options.end, INT64_MAX, "--end")});
   auto cluster = open_admin(options);
-  const auto found = scheduled_or_fail(cluster, options, static_cast<std::size_t>(options.count));
-  print_scheduled(options, found);
-  return end_with(found.unreachable, scheduled_gap);
-}
-
-void print_recalled(const message_options& options, const std::string& id,
-                    const message_recalled& recalled) {
-  if (options.json)
-    print(json_line{}
-            .text("msgId", id)
-            .text("topic", recalled.topic.value)
-            .number("due", recalled.due)
-            .str()
-          + "\n");
-  else
-    print("message " + printable_line(id) + " is recalled; it would have been delivered to topic "
-          + recalled.topic.value + " at " + readable_time(recalled.due) + "\n");
-}
-
-/// One that cannot be recalled does not stop the others.
-exit_code recall_by_key(const message_options& options) {
-  auto cluster = open_admin(options);
-  const auto found = scheduled_or_fail(cluster, options, SIZE_MAX);
-  auto outcome = end_with(found.unreachable, scheduled_gap);
-  for (const auto& one : found.messages) {
-    if (const auto recalled = cluster.recall_scheduled(one)) {
-      print_recalled(options, one.message.msg_id(), *recalled);
-    } else {
-      std::fprintf(stderr, "cafmq: %s\n", printable_line(recalled.message()).c_str());
-      outcome = exit_code::failed;
-    }
-  }
-  return outcome;
+  return value_or_fail(result_of([&] {
+    const scheduled_part found{options, cluster, query};
+    if (found.print_held() == 0 && found.gaps().empty())
+      refuse(errc::message_not_found, "nothing found: no such message is scheduled");
+    return report_gaps(found.gaps());
+  }));
 }
 
 exit_code recall(const message_options& options) {
-  if (options.id.empty() == options.key.empty() || options.key.empty() != options.topic.empty())
+  if (options.id.empty() == options.key.empty() || (options.id.empty() && options.topic.empty()))
     throw command_failed(exit_code::wrong_use,
                          "specify which messages: an ID, or --topic and --key");
-  if (options.id.empty()) return recall_by_key(options);
-  print_recalled(options, options.id,
-                 value_or_fail(open_admin(options).recall_message(options.id)));
-  return exit_code::ok;
+  auto cluster = open_admin(options);
+  return run_change(options, [&] {
+    return plan_recall(cluster, {options.id, {options.topic}, options.key});
+  });
 }
 
 void add_scheduled_commands(CLI::App& message, action& chosen,
@@ -285,19 +287,19 @@ void add_scheduled_commands(CLI::App& message, action& chosen,
   list->add_option("--key", options->key, "A key of the message, or its id");
   list->add_option("--begin", options->begin, "Due at this time or later")->type_name("TIME");
   list->add_option("--end", options->end, "Due at this time or earlier")->type_name("TIME");
-  list->add_option("--count", options->count, "Maximum number of messages to show")
-    ->check(above_zero);
+  add_count_options(*list, options->list);
   add_client_options(*list, *options);
-  list->footer("The next to be delivered come first. TIME is as for message find.\n"
-               "Exits with 3 if nothing was found.");
+  list->footer("The next to be delivered come first; --all lists them as they are stored.\n"
+               "TIME is as for message find.\n"
+               "Exits with 3 if nothing was found, and with 1 if a broker could not be asked.");
   list->callback([&chosen, options] { chosen = [options] { return show_scheduled(*options); }; });
 
   auto* cancel = message.add_subcommand("recall", "Cancel the delivery of a scheduled message");
   cancel->add_option("ID", options->id,
                      "The id of a message sent with --delay or --at, from its send result");
-  cancel->add_option("--topic", options->topic, "The topic, with --key");
+  cancel->add_option("--topic", options->topic, "Their topic; needed with --key");
   cancel->add_option("--key", options->key, "Instead of an ID: all messages with this key");
-  add_client_options(*cancel, *options);
+  add_change_options(*cancel, *options);
   cancel->footer("Exits with 3 if no such message is scheduled, and with 1 if one remains.");
   cancel->callback([&chosen, options] { chosen = [options] { return recall(*options); }; });
 }
@@ -332,14 +334,14 @@ void add_message_commands(CLI::App& app, action& chosen) {
   find->add_option("--queue", options->queue, "Queue id, with --offset")->check(zero_or_more);
   find->add_option("--offset", options->offset, "Queue offset of the first message")
     ->check(zero_or_more);
-  find->add_option("-b,--broker", options->broker, "Only on this broker, with --queue");
-  find->add_option("--count", options->count, "Maximum number of messages to show")
-    ->check(above_zero);
+  find->add_option("-b,--broker", options->broker, "Only on this broker");
+  add_count_options(*find, options->list);
   add_client_options(*find, *options);
   find->footer("The oldest messages come first; --begin alone finds the first ones since then.\n"
                "A search by key also finds scheduled messages.\n"
                "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss.\n"
-               "Exits with 3 if nothing was found, also if a missing broker may have the message.");
+               "Exits with 3 if nothing was found, also if a missing broker may have the message.\n"
+               "Exits with 1 if it found some, but a broker or tier could not be read.");
   find->callback([&chosen, options] { chosen = [options] { return find_messages(*options); }; });
 }
 

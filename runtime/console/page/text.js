@@ -69,7 +69,13 @@ export function exactTime(time) {
   );
 }
 
-const stamp = (time, text) => h('time', {datetime: new Date(time).toISOString(), title: exactTime(time)}, text);
+const zoned = new Intl.DateTimeFormat('en', {timeZoneName: 'short'});
+
+/// The browser's time zone at that time: "UTC", "GMT+8".
+export const zone = (time = now()) => zoned.formatToParts(time).find(({type}) => type === 'timeZoneName').value;
+
+const stamp = (time, text) =>
+  h('time', {datetime: new Date(time).toISOString(), title: `${exactTime(time)} ${zone(time)}`}, text);
 
 /// "3 min ago", and the exact time for those who point at it.
 export const ago = (time) => (time > 0 ? stamp(time, `${duration(now() - time)} ago`) : '–');
@@ -77,10 +83,10 @@ export const ago = (time) => (time > 0 ? stamp(time, `${duration(now() - time)} 
 export const age = (time) => (time > 0 ? stamp(time, duration(now() - time)) : '–');
 /// "in 3 min"
 export const until = (time) => stamp(time, time > now() ? `in ${duration(time - now())}` : 'now');
-/// The time of day; with the date when that was another day.
+/// The time of day and its zone; with the date when that was another day.
 export function at(time) {
   const isToday = new Date(time).toDateString() === new Date(now()).toDateString();
-  return stamp(time, isToday ? clockTime(time) : exactTime(time).slice(0, 16));
+  return stamp(time, `${isToday ? clockTime(time) : exactTime(time).slice(0, 16)} ${zone(time)}`);
 }
 
 /// A lag, marked if it is an estimate or if a part is unknown.

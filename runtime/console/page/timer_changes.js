@@ -1,9 +1,17 @@
 // The dialogs for scheduled messages.
 
-export const recallMessage = (one) => ({
+export const recallMessage = ({msgId, topic}) => ({
   title: 'Recall this message?',
   verb: 'Recall it',
   danger: true,
-  about: `It will never be delivered to ${one.topic}.`,
-  command: () => ['message', 'recall', one.msgId],
+  change: 'message-recall',
+  given: {id: msgId, topic},
+});
+
+export const recallByKey = ({topic, key}) => ({
+  title: `Recall all messages with the key ${key}?`,
+  verb: 'Recall them',
+  danger: true,
+  change: 'message-recall',
+  given: {topic, key},
 });

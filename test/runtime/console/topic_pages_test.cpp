@@ -9,7 +9,8 @@
 
 #include "actors/rules/client_software.hpp"
 #include "runtime/admin/admin.hpp"
-#include "runtime/admin/topic_browsing.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/message_cursor.hpp"
 #include "runtime/client/producer.hpp"
 #include "runtime/client/simple_consumer.hpp"
 #include "runtime/console/console_server.hpp"
@@ -73,8 +74,8 @@ struct browsed_node {
       for (const auto& row : one["messages"])
         bodies.push_back(row["body"]);
       if (!one.contains("next")) return bodies;
-      fields.erase("before");
-      fields.emplace("before", one["next"].get<std::string>());
+      fields.erase("after");
+      fields.emplace("after", one["next"].get<std::string>());
     }
   }
 
@@ -105,37 +106,44 @@ TEST_CASE_FIXTURE(browsed_node, "console: a topic is browsed by tags, a conditio
   CHECK(in_queues == 300);
   CHECK(page("messages", {{"text", "none"}})["examined"] == 900);
   page("messages", {{"filter", "price >"}}, 400);
-  page("messages", {{"text", "r"}, {"before", "yesterday"}}, 400);
+  page("messages", {{"text", "r"}, {"after", "yesterday"}}, 400);
 }
 
 TEST_CASE_FIXTURE(browsed_node,
-                  "browse_topic: pages join without gaps, wherever a limit ends them") {
+                  "message_cursor: pages join without gaps, wherever a limit ends them") {
   fill(500);
-  const auto walk = [&](std::size_t count_max, std::int64_t examined_max) {
-    wall_time_ms newest = INT64_MAX;
-    browse_query query{{"orders"}, [](const received_message& one) {
-                         return std::to_string(one.store_timestamp()) + std::string{one.body()};
-                       }};
-    query.count_max = count_max;
-    query.examined_max = examined_max;
+  const admin cluster{link};
+  const auto walk = [&](const message_query& query, const page_limits& limits) {
     body_list all;
-    for (bool has_more = true; has_more;) {
-      const auto one = browse_topic(link, query);
-      REQUIRE(one);
-      all.insert(all.end(), one->selected.begin(), one->selected.end());
-      has_more = one->next.has_value();
-      if (has_more) REQUIRE(*one->next < std::exchange(query.before, *one->next));
-    }
-    for (const auto& text : all)
-      REQUIRE(std::stoll(text) <= std::exchange(newest, std::stoll(text)));
+    std::vector<wall_time_ms> times;
+    std::string position;
+    do {
+      const auto end = result_of([&] {
+        return message_cursor{questions_of(cluster), query, position}.read(
+          limits, [&](const listed_message& one) {
+            all.emplace_back(one.message.body());
+            times.push_back(one.message.store_timestamp());
+          });
+      });
+      REQUIRE(end);
+      REQUIRE(end->gaps.empty());
+      REQUIRE((end->is_last() || end->next != position));
+      position = end->next;
+    } while (!position.empty());
+    if (query.order == list_order::newest_first) std::ranges::reverse(times);
+    CHECK(std::ranges::is_sorted(times));
     return all;
   };
-  const auto at_once = walk(1'000, 1'000);
-  CHECK(std::set(at_once.begin(), at_once.end()).size() == 500);
-  CHECK(at_once.size() == 500);
-  CHECK(walk(7, 1'000) == at_once);
-  CHECK(walk(1'000, 1) == at_once);
-  CHECK(walk(13, 30) == at_once);
+  for (const auto order : {list_order::oldest_first, list_order::newest_first})
+    for (const auto& [key, count] : {std::pair{"", 500u}, std::pair{"7", 10u}}) {
+      const message_query query{{"orders"}, order, key};
+      const auto at_once = walk(query, {});
+      CHECK(std::set(at_once.begin(), at_once.end()).size() == count);
+      CHECK(at_once.size() == count);
+      CHECK(walk(query, {.count = 7}) == at_once);
+      CHECK(walk(query, {.records = 1}) == at_once);
+      CHECK(walk(query, {.count = 13, .bytes = 1}) == at_once);
+    }
 }
 
 TEST_CASE_FIXTURE(browsed_node, "console: the size of a topic is exact") {

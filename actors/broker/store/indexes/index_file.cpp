@@ -37,12 +37,48 @@ caf::expected<std::int32_t> read_slot(const store_file& file, std::int32_t slot)
 /// False when nothing older in the chain is asked for.
 bool take(const index_chain::entry& e, wall_time_ms begin_time, const index_query& query,
           std::vector<log_position>& found) {
-  if (--query.steps_left < 0 || e.seconds < 0) return false;
+  if (--query.steps_left < 0) query.stopped_at = {e.position};
+  if (query.steps_left < 0 || e.seconds < 0) return false;
   // The stored time is cut to seconds, so that an entry may be up to a second newer than it says.
   auto time = begin_time + e.seconds * 1000ll;
   if (time + 999 < query.begin) return false;
-  if (e.hash == query.hash && time <= query.end) found.push_back({e.position});
-  return found.size() < query.count_max;
+  if (e.hash == query.hash && time <= query.end && e.position < query.before.value)
+    found.push_back({e.position});
+  query.is_full = found.size() >= query.count_max;
+  return !query.is_full;
+}
+
+caf::expected<index_chain::entry> read_chain_entry(const index_chain& chain, std::int32_t number) {
+  std::array<std::uint8_t, entry_bytes> bytes;
+  if (auto done = chain.file->read(entry_at(chain.config, number), bytes); !done)
+    return done.error();
+  return decode_entry(bytes.data());
+}
+
+/// The entry of the chain at which an earlier search has stopped, else `newest`. Entries are in the
+/// order of the log. Corruption can only hide it, because the caller verifies the result.
+caf::expected<std::int32_t> entry_to_resume(const index_chain& chain, std::int32_t newest,
+                                            log_position before) {
+  if (before.value == INT64_MAX) return newest;
+  const auto last = std::min(newest, chain.written - 1);
+  std::int32_t low = 1;
+  for (auto high = last + 1; low < high;) {
+    const auto middle = low + (high - low) / 2;
+    const auto entry = read_chain_entry(chain, middle);
+    if (!entry) return entry.error();
+    if (entry->position < before.value - 1)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  auto found = newest;
+  for (; low <= last; ++low) {
+    const auto entry = read_chain_entry(chain, low);
+    if (!entry) return entry.error();
+    if (entry->position > before.value || entry->position < before.value - 1) break;
+    if (index_format::slot_of(chain.config, entry->hash) == chain.slot) found = low;
+  }
+  return found;
 }
 
 } // namespace
@@ -63,14 +99,15 @@ caf::expected<void> index_chain::find(const index_query& query,
     if (!stored) return stored.error();
     number = *stored;
   }
-  while (number > 0 && number < written) {
+  const auto resumed = entry_to_resume(*this, number, query.before);
+  if (!resumed) return resumed.error();
+  for (number = *resumed; number > 0 && number < written;) {
     if (auto intact = enter_block(block_of_entry(config, number)); !intact) return intact;
-    std::array<std::uint8_t, entry_bytes> bytes;
-    if (auto done = file->read(entry_at(config, number), bytes); !done) return done.error();
-    auto e = decode_entry(bytes.data());
-    if (verify && index_format::slot_of(config, e.hash) != slot) return corrupt_index();
-    if (!take(e, begin_time, query, found) || e.older >= number) break;
-    number = e.older;
+    const auto e = read_chain_entry(*this, number);
+    if (!e) return e.error();
+    if (verify && index_format::slot_of(config, e->hash) != slot) return corrupt_index();
+    if (!take(*e, begin_time, query, found) || e->older >= number) break;
+    number = e->older;
   }
   return caf::unit;
 }

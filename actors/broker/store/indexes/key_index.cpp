@@ -323,6 +323,7 @@ caf::expected<std::vector<index_chain>> key_index::chains(const index_query& que
     const auto& index = *file->index;
     if (query.verifies && file->index->checksums().has_wrong_slots) return corrupt_index();
     if (index.end_time() == 0) continue; // it is empty
+    if (index.begin_position() >= query.before.value) continue;
     // After a truncation the end time is cut to seconds.
     if (index.begin_time() <= query.end && index.end_time() + 999 >= query.begin) {
       auto chain = index.chain(query.hash);
@@ -360,12 +361,10 @@ caf::expected<std::vector<log_position>> key_index::find(const index_query& quer
   {
     std::lock_guard lock{mutex_};
     // An older one would hide the entries that the search has not reached.
-    const auto reached = query.steps_left >= 0 ? log_position{}
-                         : found.empty()       ? log_position{INT64_MAX}
-                                               : found.back();
+    const auto reached = query.steps_left >= 0 ? log_position{} : query.stopped_at;
     for (auto [one, last] = repaired_.equal_range(query.hash); one != last; ++one)
       if (one->second.store_time >= query.begin && one->second.store_time <= query.end
-          && one->second.position >= reached)
+          && one->second.position >= reached && one->second.position < query.before)
         found.push_back(one->second.position);
   }
   std::sort(found.begin(), found.end());

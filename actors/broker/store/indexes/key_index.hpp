@@ -34,6 +34,12 @@ struct index_query {
   mutable std::int64_t steps_left = 1 << 20;
   /// Whether corruption is an error, or may hide entries.
   bool verifies = true;
+  /// Only entries before this position. The search begins there without steps if a record with
+  /// this hash is at the position, or one byte before it.
+  log_position before{INT64_MAX};
+  /// Of the entry at which it has run out of steps.
+  mutable log_position stopped_at{};
+  mutable bool is_full = false; ///< it has stopped at `count_max`
 };
 
 /// The entries of one slot of an index file, newest first, as they stood when it was taken.

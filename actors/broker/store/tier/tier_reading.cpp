@@ -26,6 +26,18 @@ bool matches_query(const record_view& record, const query_messages& query) {
   return has_key;
 }
 
+/// Drops the records behind those that fill a page. False: it is not full.
+bool trim_to_page(std::map<log_position, byte_block>& records, std::int32_t count_max) {
+  std::size_t bytes = 0;
+  for (auto one = records.end(); one != records.begin();) {
+    bytes += (--one)->second.size();
+    if (--count_max > 0 && bytes < key_page::bytes_max) continue;
+    records.erase(records.begin(), one);
+    return true;
+  }
+  return false;
+}
+
 } // namespace
 
 bool is_search_complete(const std::map<log_position, byte_block>& found,
@@ -45,7 +57,10 @@ const tier_frame* tier_reader::need(const frame_address& address) {
 }
 
 bool tier_reader::is_skipped(const frame_address& address) const {
-  return access_ != nullptr && access_->is_lost(address) && is_given_up(catalog_, address.object);
+  const bool is_gone =
+    access_ != nullptr && access_->is_lost(address) && is_given_up(catalog_, address.object);
+  has_skipped_ |= is_gone;
+  return is_gone;
 }
 
 caf::error tier_reader::not_readable() const {
@@ -224,21 +239,60 @@ caf::expected<byte_block> tier_reader::at(log_position position) {
   return found;
 }
 
-caf::expected<std::map<log_position, byte_block>>
-tier_reader::find(const query_messages& query, std::int32_t key_hash, log_position before) {
+std::vector<const tier_range*> tier_reader::ranges_to_search(const query_messages& query,
+                                                             log_position before) const {
   log_position first{INT64_MAX}, last;
   for (const auto& one : catalog_.queues) {
     if (one.queue.topic != query.topic) continue;
     first = std::min(first, one.since);
     last = std::max(last, one.last);
   }
-  tier_access::key_search none;
-  auto& state = access_ == nullptr ? none : access_->search;
   std::vector<const tier_range*> ranges;
   for (const auto& range : catalog_.ranges_of(first, last))
-    if (range.begin < std::min(before, state.before) && range.newest >= query.begin
-        && range.oldest <= query.end)
+    if (range.begin < before && range.newest >= query.begin && range.oldest <= query.end)
       ranges.push_back(&range);
+  return ranges;
+}
+
+/// The blocks of several queues overlap in the log, so their times tell which ones can add to a
+/// full page.
+caf::expected<key_page> tier_reader::find_page(const query_messages& query, std::int32_t key_hash) {
+  const auto count_max = std::min(query.count_max, 32); // each may cost a fetch
+  const auto ranges = ranges_to_search(query, query.page->before);
+  const auto batch = std::span{ranges}.last(std::min(ranges.size(), ranges_searched_together));
+  const auto hash = lookup_hash(key_hash);
+  key_page page;
+  const auto is_wanted = [&](const tier_block& block) {
+    const auto is_newer = [&](const auto& one) {
+      return check_record(one.second.span()).record.store_timestamp > block.newest;
+    };
+    return block.newest >= query.begin
+           && block.oldest <= std::min(query.end, query.page->stored_max)
+           && !(trim_to_page(page.records, count_max)
+                && std::ranges::all_of(page.records, is_newer));
+  };
+  const auto take = [&](const record_view& record, std::span<const std::uint8_t> bytes) {
+    if (record.position < query.page->before && matches_query(record, query))
+      page.records.try_emplace(record.position, byte_block::bytes{bytes.begin(), bytes.end()});
+  };
+  for (const auto* range : batch)
+    look_up(*range, hash); // so that their pages are fetched together
+  if (batch.size() < ranges.size()) page.next = batch.front()->begin;
+  for (auto range = batch.rbegin(); range != batch.rend(); ++range) {
+    if (!visit_candidates(**range, hash, is_wanted, take)) return not_readable();
+    if (!trim_to_page(page.records, count_max)) continue;
+    page.next = page.records.begin()->first;
+    break;
+  }
+  page.lacks_corrupt = has_skipped_;
+  return page;
+}
+
+caf::expected<std::map<log_position, byte_block>>
+tier_reader::find(const query_messages& query, std::int32_t key_hash, log_position before) {
+  tier_access::key_search none;
+  auto& state = access_ == nullptr ? none : access_->search;
+  auto ranges = ranges_to_search(query, std::min(before, state.before));
   const auto hash = lookup_hash(key_hash);
   const auto is_wanted = [&](const tier_block& block) {
     return block.newest >= query.begin && block.oldest <= query.end

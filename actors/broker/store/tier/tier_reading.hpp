@@ -12,6 +12,16 @@ namespace cafmq {
 bool is_search_complete(const std::map<log_position, byte_block>& found,
                         const query_messages& query);
 
+/// The records of a key from `next` up to the position that was asked for.
+struct key_page {
+  /// One more record may exceed it.
+  static constexpr std::size_t bytes_max = std::size_t{1} << 20;
+
+  std::map<log_position, byte_block> records{};
+  log_position next{}; ///< 0: there are no older ones
+  bool lacks_corrupt = false;
+};
+
 /// Finds messages in the tier. Each function has the error service_not_available while `access`
 /// waits for a frame, if it is null, or if a frame cannot be read. They pass over what was given
 /// up.
@@ -41,6 +51,8 @@ public:
   /// invalid_parameter, if the time range is too wide.
   caf::expected<std::map<log_position, byte_block>>
   find(const query_messages& query, std::int32_t key_hash, log_position before);
+  /// Searches only a few ranges. Pre: `query.page`.
+  caf::expected<key_page> find_page(const query_messages& query, std::int32_t key_hash);
 
 private:
   struct place {
@@ -48,6 +60,9 @@ private:
     std::span<const tier_block> blocks; ///< from the one with the offset on; none: it is lost
     queue_offset end;                   ///< the next block begins here
   };
+  /// Ascending.
+  std::vector<const tier_range*> ranges_to_search(const query_messages& query,
+                                                  log_position before) const;
   const tier_frame* need(const frame_address& address);
   bool is_skipped(const frame_address& address) const;
   caf::error not_readable() const;
@@ -60,6 +75,7 @@ private:
 
   const tier_catalog& catalog_;
   tier_access* access_;
+  mutable bool has_skipped_ = false;
 };
 
 } // namespace cafmq
