@@ -14,6 +14,7 @@
 #include "messages/topic_retention.hpp"
 #include "messages/topic_size_limit.hpp"
 #include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/broker_drain.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"
 #include "runtime/admin/group_questions.hpp"

@@ -3,32 +3,12 @@
 #include <algorithm>
 
 #include "actors/rules/definition_rules.hpp"
-#include "actors/rules/drain_rules.hpp"
 #include "config/broker_addresses.hpp"
 #include "config/cluster_changes.hpp"
 
 namespace cafmq::administration {
 
 namespace {
-
-std::string target_fault(const cluster_questions& cluster, const broker_info& drained,
-                         const broker_info& target) {
-  const auto own = cluster.ask_broker<broker_settings>(drained, get_settings{});
-  return drain_target_fault(cluster.ask_broker<broker_status>(target, get_broker_status{}),
-                            cluster.ask_broker<broker_settings>(target, get_settings{}),
-                            setting_in(own, "store.storePathRootDir") != "");
-}
-
-broker_name choose_target(const cluster_questions& cluster, const broker_info& drained) {
-  std::string advice = "add one first";
-  for (const auto& other : cluster.masters({.cluster = drained.cluster.value})) {
-    if (other.name == drained.name) continue;
-    advice = target_fault(cluster, drained, other);
-    if (advice.empty()) return other.name;
-  }
-  refuse(errc::broker_not_exist,
-         "cluster " + drained.cluster.value + " has no other broker that accepts sends; " + advice);
-}
 
 /// For each replica by its address: the assignment that records a change for the whole cluster.
 std::map<std::string, std::string> cluster_records(const cluster_questions& cluster,
@@ -108,38 +88,6 @@ changed_replicas change_settings_on(const cluster_questions& cluster, const chan
   if (!done_on.empty())
     failed->sentence += "; the change is confirmed at " + done_on + " only, so repeat it";
   refuse(failed->code, failed->sentence);
-}
-
-broker_name begin_drain(const cluster_questions& cluster, const broker_name& broker,
-                        const broker_name& target) {
-  const auto drained = cluster.masters({.broker = broker.value}).front();
-  const auto running = cluster.ask_broker<drain_status>(drained, get_drain_status{}).target;
-  auto chosen = target.value.empty() ? running : target;
-  if (chosen.value.empty()) chosen = choose_target(cluster, drained);
-  // A running drain reports what it waits for.
-  if (chosen != broker && chosen != running)
-    if (auto fault =
-          target_fault(cluster, drained, cluster.masters({.broker = chosen.value}).front());
-        !fault.empty())
-      refuse(errc::invalid_parameter, std::move(fault));
-  change_settings_on(cluster, {{"broker.drainTo=" + chosen.value}}, {.broker = broker.value});
-  return chosen;
-}
-
-drain_status drain_progress(const cluster_questions& cluster, const broker_name& broker) {
-  return cluster.ask_broker<drain_status>(cluster.masters({.broker = broker.value}).front(),
-                                          get_drain_status{});
-}
-
-done cancel_drain(const cluster_questions& cluster, const broker_name& broker) {
-  const auto away = change_settings_on(cluster, {{"broker.drainTo="}, {"broker.brokerPermission"}},
-                                       {.broker = broker.value})
-                      .missing;
-  if (!away.empty())
-    refuse(errc::broker_not_exist, "the replica at " + away.front().address
-                                     + " is offline, and would continue draining as a master; "
-                                       "repeat the command when it is back");
-  return {};
 }
 
 } // namespace cafmq::administration

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -148,6 +149,12 @@ public:
       else if (!report.outcome.was_active && !is_forced)
         report.outcome.problem = missing_quorum(one.broker);
       set_loss(report, one.loss);
+      for (const auto& replica : sites_.own)
+        if (lowers_quorum && replica.broker == one.broker && is_running(replica)) {
+          report.outcome.replicas_min_before = replica.replicas_min;
+          report.outcome.replicas_min =
+            std::min(replica.replicas_min, running_replicas(replica, sites_.own));
+        }
     }
     forced_.clear();
     return result;
@@ -438,23 +445,22 @@ private:
 
 } // namespace
 
-std::vector<site_move_report>
-move_to_site(const cluster_questions& cluster, const std::string& site, bool is_forced,
-             const std::function<bool(const std::vector<site_move_report>&)>& may_begin,
-             bool lowers_quorum) {
-  promotion_run run{cluster, site};
-  run.lowers_quorum = lowers_quorum;
-  run.find_name_server();
-  run.look();
-  run.check(is_forced);
-  if (auto expected = run.expectation(is_forced); !may_begin(expected)) return expected;
-  run.look(); // an operator may have taken long
-  return run.move(is_forced);
+prepared_site_move prepare_site_move(const cluster_questions& cluster, const std::string& site,
+                                     bool is_forced, bool lowers_quorum) {
+  const auto run = std::make_shared<promotion_run>(cluster, site);
+  run->lowers_quorum = lowers_quorum;
+  run->find_name_server();
+  run->look();
+  run->check(is_forced);
+  return {run->expectation(is_forced), [run, is_forced] {
+            run->look(); // an operator may have taken long
+            return run->move(is_forced);
+          }};
 }
 
 std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
-                                         bool is_forced) {
-  const auto reports = move_to_site(cluster, site, is_forced, [](const auto&) { return true; });
+                                         bool is_forced, bool lowers_quorum) {
+  const auto reports = prepare_site_move(cluster, site, is_forced, lowers_quorum).carry_out();
   std::vector<site_promotion> result(reports.size());
   std::ranges::transform(reports, result.begin(), &site_move_report::outcome);
   return result;

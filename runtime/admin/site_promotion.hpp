@@ -14,16 +14,19 @@ struct site_move_report {
   move_loss loss{};
 };
 
-/// Checks both sites, and gives `may_begin` what it expects for each broker name. If that returns
-/// false, nothing is changed, and the expectation is returned. `lowers_quorum`: to the replicas
-/// that run in the site, if it would refuse sends otherwise. It throws `refused`.
-std::vector<site_move_report>
-move_to_site(const cluster_questions& cluster, const std::string& site, bool is_forced,
-             const std::function<bool(const std::vector<site_move_report>&)>& may_begin,
-             bool lowers_quorum = false);
+struct prepared_site_move {
+  std::vector<site_move_report> expected; ///< for each broker name
+  std::function<std::vector<site_move_report>()> carry_out;
+};
+
+/// Checks both sites, and changes nothing. `lowers_quorum`: to the replicas that run in the site,
+/// if it would refuse sends otherwise. `cluster` must outlive the result. It throws `refused`, as
+/// `carry_out` does.
+prepared_site_move prepare_site_move(const cluster_questions& cluster, const std::string& site,
+                                     bool is_forced, bool lowers_quorum);
 
 /// As `admin` declares it; it throws `refused`.
 std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
-                                         bool is_forced);
+                                         bool is_forced, bool lowers_quorum = false);
 
 } // namespace cafmq::administration

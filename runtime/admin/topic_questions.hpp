@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,10 @@
 namespace cafmq::administration {
 
 enum class cleanup_policy : std::uint8_t { any, compaction };
+
+/// The pause between the runs of an incomplete `update_topic`. Producers learn meanwhile which
+/// queues accept no more messages.
+inline constexpr std::chrono::seconds queue_removal_interval{1};
 
 // What `admin` says of topics and does to them; see there. Each function throws `refused`.
 

@@ -80,6 +80,24 @@ def test_good_and_bad_settings_fail_no_send(site):
             assert len(site.processes().items() - before.items()) == 2
 
 
+def test_a_rollout_restarts_the_nodes_of_its_plan_also_a_starting_one(site):
+    launch(site)
+    starting = site.folder / "mq2/lib/broker-a.starting"
+    starting.touch()
+    before = site.processes()
+    assert site.install("mq2").count("was not restarted") == 2
+    starting.touch()
+    plan = json_lines(site.on("mq2", "cafmq cluster rollout --dry-run --json"))[0]["plan"]
+    assert [(one["subject"], one["before"], one["after"]) for one in plan["steps"]] == [
+        ("cafmq@broker-a", "starting", "restarted"), ("cafmq@name-server", "running", "restarted")]
+    assert site.processes() == before
+
+    lines = json_lines(site.on("mq2", "cafmq cluster rollout --json 2>/dev/null"))
+    assert (lines[0]["plan"], lines[0]["result"]["state"]) == (plan, "done")
+    assert [f"cafmq@{one['node']}" for one in lines] == [one["subject"] for one in plan["steps"]]
+    assert {file.stem for file, _ in site.processes().items() - before.items()} == {"broker-a", "name-server"}
+
+
 @pytest.mark.parametrize("address", ["192.0.2.1", ""], ids=["behind_nat", "unresolved"])
 def test_an_installed_machine_is_recognized_without_its_address(site, address):
     site.describe()

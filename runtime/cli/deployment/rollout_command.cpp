@@ -5,18 +5,19 @@
 #include <csignal>
 #include <fcntl.h>
 #include <sys/file.h>
-#include <thread>
 #include <unistd.h>
 
 #include "config/config_reader.hpp"
 #include "config/tls_settings.hpp"
 #include "messages/gateway_requests.hpp"
+#include "runtime/admin/node_restart.hpp"
+#include "runtime/admin/restart_rules.hpp"
+#include "runtime/cli/change_command.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
-#include "runtime/cli/deployment/rollout_rules.hpp"
 #include "runtime/cli/deployment/systemd_unit.hpp"
-#include "runtime/cli/local_cluster/rolling_restart.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/console/ready_probe.hpp"
+#include "runtime/format/json_line.hpp"
 #include "runtime/net/tls_dial.hpp"
 
 namespace cafmq::program {
@@ -25,14 +26,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The balancer needs two checks, a second apart, to use a node again.
-constexpr std::chrono::seconds balancer_rise_time{3};
 constexpr std::chrono::seconds service_stop_limit{30}; ///< TimeoutStopSec of the unit
-constexpr std::chrono::milliseconds rollout_poll_interval{500};
 /// While the package's preinst keeps this folder, the services start the program in it.
 constexpr const char* release_1_folder = "/usr/lib/cafmq-1.x";
 
-struct rollout_options {
+struct rollout_options : change_options {
   std::string folder; ///< empty: the running nodes restart with their installed files
   std::vector<std::string> nodes;
   std::vector<std::string> removed;
@@ -47,9 +45,12 @@ struct rollout_node {
   settings values{};
   std::string former_text{}; ///< empty: it is new
   settings former{};
+  bool needs_start = false; ///< by the plan
 
   std::string service() const { return "cafmq@" + name; }
-  bool is_active() const { return systemctl({"is-active", "--quiet", service()}); }
+  service_state state() const { return state_of_service(service()); }
+  bool is_active() const { return state() == service_state::running; }
+  bool is_stopped() const { return state() == service_state::stopped; }
   std::string file() const { return fs::path{installed_config_folder} / (name + ".json"); }
   std::string previous_file() const { return file() + ".previous"; }
   /// Exists until the node has served, so an interrupted or failed restart is repeated.
@@ -75,7 +76,7 @@ std::vector<rollout_node> read_rollout_nodes(const rollout_options& options) {
     for (const auto& entry : fs::directory_iterator{installed_config_folder})
       if (const rollout_node node{entry.path().stem()};
           entry.path().extension() == ".json"
-          && (node.is_active() || fs::exists(node.pending_file())))
+          && (!node.is_stopped() || fs::exists(node.pending_file())))
         names.push_back(node.name);
     std::ranges::sort(names, {}, [](const auto& one) {
       return std::pair{one != name_server_node, one};
@@ -105,30 +106,88 @@ public:
       }
   }
 
-  void run() {
+  /// It never asks: scripts of packages run it.
+  planned_change plan() {
     if (const auto problems = options_.force ? "" : check(); !problems.empty())
       fail(problems + "Nothing was changed.");
-    if (!options_.folder.empty()) install_keys();
-    for (const auto& name : options_.removed)
-      remove({name});
     // Stopped nodes go first, because the restarts may have to wait for them.
     std::stable_partition(nodes_.begin(), nodes_.end(),
                           [](const auto& one) { return !one.is_active(); });
-    for (const auto& node : nodes_) {
-      const bool needs_start = !node.is_active() || options_.folder.empty()
-                               || node.text != node.former_text || fs::exists(node.pending_file());
-      if (needs_start)
-        update(node);
-      else
-        require_mounts(node.service(), node.values);
-      if (!options_.folder.empty() && !systemctl({"enable", "--quiet", node.service()}))
-        fail(node.service() + " runs, but cannot be enabled");
-      print(node.service()
-            + (needs_start ? " is running\n" : " is running, and was not restarted\n"));
-    }
+    change_plan plan{.summary = "roll out to the nodes of " + host_ + " in this order"};
+    if (!options_.folder.empty())
+      for (const auto& [from, to] : key_files())
+        if (!fs::exists(to) || read_file(from) != read_file(to))
+          plan.steps.push_back({"file " + to, {}, {}, fs::exists(to) ? "installed" : "", "new"});
+    for (const auto& name : options_.removed)
+      if (const rollout_node node{name}; fs::exists(node.file()))
+        plan.steps.push_back({node.service(), {}, {}, "installed", ""});
+    for (auto& node : nodes_)
+      add_steps(plan, node);
+    if (options_.force)
+      plan.warnings.emplace_back("no restart waits for the cluster, so clients may see an outage");
+    return {std::move(plan), [this] { return apply(); }};
   }
 
 private:
+  void add_steps(change_plan& plan, rollout_node& node) const {
+    constexpr const char* states[] = {"stopped", "starting", "running"};
+    const auto state = node.state();
+    const bool is_changed = node.text != node.former_text;
+    node.needs_start = state == service_state::stopped || options_.folder.empty() || is_changed
+                       || fs::exists(node.pending_file());
+    if (is_changed && !options_.folder.empty())
+      plan.steps.push_back(
+        {"file " + node.file(), {}, {}, node.former_text.empty() ? "" : "installed", "new"});
+    if (node.needs_start)
+      plan.steps.push_back({node.service(),
+                            {},
+                            "process",
+                            states[static_cast<std::size_t>(state)],
+                            state == service_state::stopped ? "started" : "restarted"});
+  }
+
+  change_result apply() {
+    change_result outcome;
+    if (!options_.folder.empty())
+      for (const auto& [from, to] : key_files())
+        put(to, read_file(from));
+    for (const auto& name : options_.removed)
+      remove({name}, outcome);
+    for (const auto& node : nodes_) {
+      outcome.brokers.push_back({node.service(), change_state::not_done});
+      if (!outcome.error) apply_to(node, outcome);
+    }
+    return outcome;
+  }
+
+  void apply_to(const rollout_node& node, change_result& outcome) {
+    auto& state = outcome.brokers.back().state;
+    try {
+      if (node.needs_start) {
+        update(node, state);
+      } else {
+        require_mounts(node.service(), node.values);
+        if (!node.is_active() && !systemctl({"start", node.service()})) // joins the start under way
+          fail(node.service() + " did not start. See: journalctl -u " + node.service());
+      }
+      if (!options_.folder.empty() && !systemctl({"enable", "--quiet", node.service()}))
+        fail(node.service() + " runs, but cannot be enabled");
+    } catch (const command_failed& end) {
+      outcome.error = {errc::service_not_available, end.what()};
+      return;
+    }
+    state = change_state::done;
+    report(node, node.needs_start ? "started" : "was running",
+           node.needs_start ? " is running\n" : " is running, and was not restarted\n", outcome);
+  }
+
+  /// People see each node as soon as it is done.
+  void report(const rollout_node& node, const char* word, const char* text,
+              change_result& outcome) const {
+    outcome.json_lines.push_back(json_line{}.text("node", node.name).text("result", word).str());
+    if (!options_.json) print(node.service() + text);
+  }
+
   [[noreturn]] static void fail(const std::string& why) {
     throw command_failed(exit_code::failed, why);
   }
@@ -146,7 +205,7 @@ private:
     for (const auto& node : nodes_)
       problems += unusable_paths(node.values, node.name + ".json");
     for (const auto& name : options_.removed)
-      if (const rollout_node node{name}; node.is_active())
+      if (const rollout_node node{name}; !node.is_stopped())
         problems.append(name)
           .append(" was removed from cluster.json, but still runs. Drain it with cafmq cluster "
                   "drain, and then run: systemctl stop ")
@@ -156,7 +215,8 @@ private:
       return one.former.broker.has_other_site() && !one.values.broker.has_other_site();
     };
     if (std::ranges::any_of(nodes_, leaves_sites))
-      if (const auto site = look(); !site || is_standby_site(*site))
+      if (const auto site = administration::site_state(cluster(), waiting());
+          !site || administration::is_standby_site(*site))
         problems += "the other site was removed from cluster.json, but this one is not active. Run "
                     "cafmq site promote first\n";
     return problems;
@@ -193,16 +253,17 @@ private:
                       + ". Install after each step of a rotation: docs/security.md\n";
   }
 
-  void install_keys() {
+  /// Each file of the folder, and where it is installed.
+  std::vector<std::pair<std::string, std::string>> key_files() const {
     const auto from = new_keys(), to = node_paths(installed_security_folder, host_);
-    put(to.authorities, read_file(from.authorities));
-    put(to.key, read_file(from.key));
-    put(to.certificate, read_file(from.certificate));
+    std::vector<std::pair<std::string, std::string>> files{
+      {from.authorities, to.authorities}, {from.key, to.key}, {from.certificate, to.certificate}};
     if (const auto token = metrics_token_path(options_.folder + "/security"); fs::exists(token))
-      put(metrics_token_path(installed_security_folder), read_file(token));
+      files.emplace_back(token, metrics_token_path(installed_security_folder));
+    return files;
   }
 
-  static void remove(const rollout_node& node) {
+  void remove(const rollout_node& node, change_result& outcome) const {
     if (!fs::exists(node.file())) return;
     if (!systemctl({"disable", "--quiet", "--now", node.service()}))
       fail(node.service() + " cannot be disabled");
@@ -210,88 +271,48 @@ private:
     fs::remove(node.previous_file());
     fs::remove(node.pending_file());
     fs::remove(node.file()); // last, so that an interrupted removal is repeated
-    print(node.service() + " is removed, and its store is kept\n");
+    outcome.brokers.push_back({node.service()});
+    report(node, "removed", " is removed, and its store is kept\n", outcome);
   }
 
-  const client& connection() {
-    if (!connection_) {
+  const cluster_questions& cluster() {
+    if (!cluster_) {
       client_callbacks quiet; // lost connections are expected
       quiet.log = [](const log_line&) {};
-      connection_.emplace(client_, quiet);
+      cluster_.emplace(client{client_, quiet});
     }
-    return *connection_;
+    return questions_of(*cluster_);
   }
 
-  admin& cluster() {
-    if (!cluster_) cluster_.emplace(connection());
-    return *cluster_;
+  administration::restart_options waiting() const {
+    return {.timeout = std::chrono::seconds{options_.timeout_seconds},
+            .controllers = controllers_,
+            .report_wait = say};
   }
 
-  result<cluster_report> look() {
-    auto site = look_at(cluster());
-    // No broker of a standby site is registered, so none names the controllers.
-    if (site && site->controllers.empty())
-      if (auto asked = cluster().controllers(controllers_)) site->controllers = *std::move(asked);
-    return site;
-  }
-
-  /// Waits until there has been no obstacle for `steady`. After the timeout, returns the last one.
-  std::string await(const std::string& what, std::chrono::seconds steady,
-                    const std::function<std::string(const cluster_report&)>& obstacle) {
-    using clock = std::chrono::steady_clock;
-    const auto deadline = clock::now() + std::chrono::seconds{options_.timeout_seconds};
-    for (auto clear_since = clock::time_point::max();;
-         std::this_thread::sleep_for(rollout_poll_interval)) {
-      const auto site = look();
-      auto why = site ? obstacle(*site) : site.message();
-      const auto now = clock::now();
-      clear_since = why.empty() ? std::min(clear_since, now) : clock::time_point::max();
-      if (why.empty() ? now - clear_since >= steady : now > deadline) return why;
-      if (!why.empty()) say(std::string{"waiting until "}.append(what).append(": ").append(why));
-    }
-  }
-
-  /// Moves a master away. Returns why the node may not stop; empty: it may.
-  std::string release(const rollout_node& node) {
-    return await(node.service() + " may stop", {}, [&](const cluster_report& site) -> std::string {
-      auto why = obstacle_to_stop(site, host_, node.former);
-      const auto& broker = node.former.broker;
-      const auto* own = broker.controller_addr.empty() ? nullptr : replica_in(site, broker);
-      if (!why.empty() || own == nullptr) return why;
-      if (is_master(*own)) {
-        const auto* next = successor_of(site, broker);
-        if (next == nullptr) return "no slave can take over";
-        const auto moved =
-          cluster().switch_over(own->broker.name, next->status->replication.member);
-        return moved ? "its clients move to the new master at " + next->broker.address
-                     : moved.message();
-      }
-      await_new_routes(cluster(), own->broker);
-      const auto later = look();
-      return later ? obstacle_to_stop(*later, host_, node.former) : later.message();
-    });
-  }
-
-  /// Returns why it does not serve; empty: it does.
-  std::string restart(const rollout_node& node, const settings& values, bool waits) {
-    require_mounts(node.service(), values);
-    const auto limit = service_stop_limit + std::chrono::seconds{options_.timeout_seconds};
-    if (!systemctl({"restart", node.service()}, waits ? limit : std::chrono::seconds{0}))
-      return "it did not start";
-    if (!waits) return {};
-    // The balancer checks a name server in the same way as before.
-    const auto& probed = values.has("namesrv") ? node.former : values;
-    bool has_exited = false;
-    const auto why =
-      await(node.service() + " serves", balancer_rise_time, [&](const cluster_report& site) {
-        has_exited = has_exited || !node.is_active();
-        if (has_exited) return std::string{};
-        auto obstacle = obstacle_to_serve(site, host_, values);
-        if (!obstacle.empty() || !probed.has("console")) return obstacle;
-        const bool stands_by = values.has("namesrv") && is_standby_site(site); // it is never ready
-        return web::probe_console(host_, probed.console, stands_by ? "/health" : "/ready");
-      });
-    return has_exited ? "it has exited" : why;
+  /// `prepare` runs once the node may stop.
+  administration::restart_outcome restart(const rollout_node& node, const settings& values,
+                                          bool is_serving, bool waits,
+                                          const std::function<void()>& prepare) {
+    const auto restart_service = [&] {
+      prepare();
+      require_mounts(node.service(), values);
+      const auto limit = service_stop_limit + std::chrono::seconds{options_.timeout_seconds};
+      const bool has_started =
+        systemctl({"restart", node.service()}, waits ? limit : std::chrono::seconds{0});
+      return std::string{has_started ? "" : "it did not start"};
+    };
+    if (!waits) return {restart_service()};
+    const auto probe = [&](const cluster_report& site) {
+      // The balancer checks a name server in the same way as before. A standby is never ready.
+      const auto& probed = values.has("namesrv") ? node.former : values;
+      if (!probed.has("console")) return std::string{};
+      const bool stands_by = values.has("namesrv") && administration::is_standby_site(site);
+      return web::probe_console(host_, probed.console, stands_by ? "/health" : "/ready");
+    };
+    return administration::restart_node(
+      cluster(), {node.service(), host_, node.former, values, is_serving},
+      {restart_service, [&] { return !node.is_active(); }, probe}, waiting());
   }
 
   /// A hard link needs no disk space, and the rename leaves no moment without a program.
@@ -310,28 +331,32 @@ private:
     put(node.file(), node.former_text);
     systemctl({"reset-failed", node.service()});
     const std::string previous = is_upgrade ? "its previous program" : "its previous file";
-    if (const auto why = restart(node, node.former, waits); !why.empty())
+    if (const auto why = restart(node, node.former, false, waits, [] {}).problem; !why.empty())
       return "It also fails with " + previous + ": " + why + ". ";
     fs::remove(node.pending_file());
     return "It runs with " + previous + " again. ";
   }
 
   /// A folder's stopped node is only started: the first machine of a cluster cannot serve alone.
-  void update(const rollout_node& node) {
-    const bool was_active = node.is_active();
-    const bool waits = (was_active || options_.folder.empty()) && !options_.force;
-    if (const auto why = was_active && waits ? release(node) : ""; !why.empty())
-      fail(node.service() + " was not restarted, because " + why
-           + ". See cafmq doctor, and repeat this; --force restarts it anyway");
+  void update(const rollout_node& node, change_state& reached) {
+    const auto state = node.state();
+    const bool is_serving = state == service_state::running;
+    const bool waits = (is_serving || options_.folder.empty()) && !options_.force;
     const bool can_roll_back =
       !node.former_text.empty()
       && (node.text != node.former_text || !options_.previous_program.empty());
-    if (can_roll_back || was_active) {
-      put(node.previous_file(), node.former_text);
-      put(node.pending_file(), "");
-    }
-    if (!options_.folder.empty()) put(node.file(), node.text);
-    if (const auto why = restart(node, node.values, waits); !why.empty())
+    const auto [why, has_stopped] = restart(node, node.values, is_serving, waits, [&] {
+      reached = change_state::partly_done;
+      if (can_roll_back || state != service_state::stopped) {
+        put(node.previous_file(), node.former_text);
+        put(node.pending_file(), "");
+      }
+      if (!options_.folder.empty()) put(node.file(), node.text);
+    });
+    if (!has_stopped)
+      fail(node.service() + " was not restarted, because " + why
+           + ". See cafmq doctor, and repeat this; --force restarts it anyway");
+    if (!why.empty())
       fail(node.service() + " failed: " + why + ". " + (can_roll_back ? roll_back(node, waits) : "")
            + "See: journalctl -u " + node.service());
     fs::remove(node.pending_file());
@@ -344,7 +369,6 @@ private:
   client_config client_;
   std::vector<std::string> controllers_;
   security_folder files_{installed_config_folder, {}, service_user()};
-  std::optional<client> connection_;
   std::optional<admin> cluster_;
 };
 
@@ -358,8 +382,8 @@ exit_code roll_out(const rollout_options& options) {
   if (::flock(lock, LOCK_EX | LOCK_NB) != 0)
     throw command_failed(exit_code::failed, "another rollout is running on this machine");
   std::signal(SIGHUP, SIG_IGN); // a lost terminal must not prevent a rollback
-  machine_rollout{options}.run();
-  return exit_code::ok;
+  machine_rollout rollout{options};
+  return run_change(options, [&] { return rollout.plan(); });
 }
 
 } // namespace
@@ -390,6 +414,8 @@ void add_rollout_command(CLI::App& cluster, action& chosen) {
     ->check(CLI::Range(1, 86'400));
   command->add_flag("--force", options->force,
                     "Skip the checks and waits, to repair a cluster that is down");
+  command->add_flag("--dry-run", options->dry_run, "Show the plan, and change nothing");
+  command->add_flag("--json", options->json, "JSON for scripts: one object per line");
   command->footer(
     "The script install and package upgrades run it. Run it as root, on one machine at a time. A "
     "node that "

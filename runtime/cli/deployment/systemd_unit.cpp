@@ -68,6 +68,14 @@ bool systemctl(std::vector<std::string> words, std::chrono::seconds limit) {
   }
 }
 
+service_state state_of_service(const std::string& service) {
+  // It prints the state, and fails for each but "active" and "reloading".
+  const char* query = R"(state=$(systemctl is-active "$0") && exit 2; test "$state" != activating)";
+  const auto code = exit_code_of(launch_process({.arguments = {"sh", "-c", query, service}}));
+  if (code == 0) return service_state::stopped;
+  return code == 1 ? service_state::starting : service_state::running;
+}
+
 security_folder::owner service_user() {
   const auto* found = ::getpwnam(service_user_name);
   if (found == nullptr)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -17,6 +18,14 @@ inline constexpr const char* installed_config_folder = "/etc/cafmq";
 
 /// Runs systemctl, and returns whether it has succeeded within `limit`; 0: there is no limit.
 bool systemctl(std::vector<std::string> words, std::chrono::seconds limit = {});
+
+enum class service_state : std::uint8_t {
+  stopped,
+  starting, ///< such as a broker that recovers its log, or one that systemd restarts after a crash
+  running,
+};
+
+service_state state_of_service(const std::string& service);
 
 /// The user that runs the nodes.
 security_folder::owner service_user();

@@ -64,6 +64,7 @@ background_process::started background_process::start(const std::vector<std::str
                                    .folder = folder,
                                    .group = child_group::new_session,
                                    .inherits_signal_mask = true,
+                                   .closes_other_files = true,
                                    .fails_by_exit_code = true});
   ::close(ends[1]);
   started result{std::nullopt, read_line(ends[0], limit)};

@@ -43,7 +43,6 @@ public:
   /// Starts those nodes of `folder` that do not run, name servers first. Can be repeated. Throws as
   /// `nodes_of`; nothing was started then.
   std::vector<node_result> start(const std::string& folder);
-  /// Call it while no other thread runs.
   node_result start(const node& one) const;
   /// Stops it cleanly; `stopped`, too, when it does not run.
   node_result stop(const node& one) const;

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/cli/command.hpp"
+#include "runtime/cli/change_command.hpp"
 #include "runtime/cli/local_cluster/local_cluster.hpp"
 #include "runtime/cli/local_cluster/replica_wait.hpp"
 #include "runtime/cli/local_cluster/rolling_restart.hpp"
@@ -17,10 +17,9 @@ namespace cafmq::program {
 
 namespace {
 
-struct local_options {
+struct local_options : change_options {
   std::string place; ///< a folder of configuration files, or a scenario file
   std::string data;
-  bool json = false;
 
   bool is_scenario() const { return std::filesystem::path{place}.extension() == ".json"; }
 
@@ -43,29 +42,38 @@ const char* text_of(local_cluster::outcome what) {
   return "does not stop";
 }
 
+change_result describe_nodes(const std::vector<local_cluster::node_result>& nodes) {
+  change_result described;
+  text_table table{{"node", "process", "result", "address"}};
+  std::string problems;
+  for (const auto& [node, what, pid, address, problem] : nodes) {
+    described.json_lines.push_back(json_line{}
+                                     .text("node", node)
+                                     .text("address", address)
+                                     .number("pid", pid)
+                                     .text("result", text_of(what))
+                                     .text("problem", problem)
+                                     .str());
+    table.add({node, pid == 0 ? "" : std::to_string(pid), text_of(what), address});
+    if (!problem.empty()) problems.append(node).append(": ").append(problem) += '\n';
+  }
+  described.text = table.render() + problems;
+  return described;
+}
+
 /// Returns whether all went well.
 bool print_nodes(const local_options& options,
                  const std::vector<local_cluster::node_result>& nodes) {
-  text_table table{{"node", "process", "result", "address"}};
-  std::string problems;
-  bool is_well = true;
-  for (const auto& [node, what, pid, address, problem] : nodes) {
-    is_well &=
-      what != local_cluster::outcome::failed && what != local_cluster::outcome::still_running;
-    if (options.json)
-      print(json_line{}
-              .text("node", node)
-              .text("address", address)
-              .number("pid", pid)
-              .text("result", text_of(what))
-              .text("problem", problem)
-              .str()
-            + "\n");
-    table.add({node, pid == 0 ? "" : std::to_string(pid), text_of(what), address});
-    if (!problem.empty()) problems += node + ": " + problem + "\n";
-  }
-  if (!options.json) print(table.render() + problems);
-  return is_well;
+  const auto described = describe_nodes(nodes);
+  if (options.json)
+    for (const auto& line : described.json_lines)
+      print(line + "\n");
+  else
+    print(described.text);
+  return std::ranges::none_of(nodes, [](const auto& one) {
+    return one.what == local_cluster::outcome::failed
+           || one.what == local_cluster::outcome::still_running;
+  });
 }
 
 /// Creates the topics of a scenario and says so. Returns whether all went well.
@@ -137,7 +145,9 @@ exit_code restart_cluster(const local_options& options) {
                          "cluster restart needs a directory of configuration files; stop and start "
                          "a scenario's cluster instead");
   auto cluster = options.cluster();
-  if (!print_nodes(options, restart_in_turn(cluster, options.place))) return exit_code::failed;
+  const auto code =
+    run_change(options, [&] { return plan_local_restart(cluster, options.place, describe_nodes); });
+  if (code != exit_code::ok || options.dry_run) return code;
   await_failover_ready(cluster, cluster.nodes_of(options.place));
   return exit_code::ok;
 }
@@ -172,6 +182,7 @@ void add_local_cluster_commands(CLI::App& cluster, action& chosen) {
   auto* restart =
     cluster.add_subcommand("restart", "Restart the nodes of a directory one at a time");
   add_local_options(*restart, *local);
+  restart->add_flag("--dry-run", local->dry_run, "Show the plan, and change nothing");
   restart->footer(
     "The cluster keeps serving: slaves are restarted before their masters, and each node only when "
     "the previous one is in sync. With controllers, each master first switches over to a slave.");

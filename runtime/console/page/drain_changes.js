@@ -1,7 +1,5 @@
 // The dialogs for draining a broker.
 
-import {option} from './change_fields.js';
-
 export const drain = (name) => ({
   title: `Drain ${name}?`,
   verb: 'Drain it',
@@ -10,13 +8,9 @@ export const drain = (name) => ({
     'It stops accepting messages, and moves its timers, retries and dead letters to another broker. ' +
     'Repeat this to see what is left, and when it can be stopped.',
   fields: [
-    {name: 'to', label: 'The broker that takes over', placeholder: 'any other one'},
+    {name: 'to', label: 'The broker that takes over', placeholder: 'any other one', when: ({cancel}) => !cancel},
     {name: 'cancel', label: 'Cancel the drain instead', is: 'check'},
   ],
-  command: ({to, cancel}) => [
-    'cluster',
-    'drain',
-    name,
-    ...(cancel ? ['--cancel'] : ['--no-wait', ...option('--to', to)]),
-  ],
+  change: 'drain',
+  given: {broker: name},
 });

@@ -1,13 +1,14 @@
-#include "runtime/cli/deployment/rollout_rules.hpp"
+#include "runtime/admin/restart_rules.hpp"
 
 #include <algorithm>
 
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "messages/codec/delayed_records.hpp"
+#include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/reports/site_report.hpp"
 
-namespace cafmq::program {
+namespace cafmq::administration {
 
 namespace {
 
@@ -62,8 +63,36 @@ bool is_serving(const cluster_report& site, const name_server_view& one) {
   return one.is == (is_standby_site(site) ? state::standby : state::ready);
 }
 
-bool is_on(const std::string& host, const std::string& address) {
-  return address.starts_with(host + ":");
+bool has_port(const std::string& address, std::uint16_t port) {
+  return address.ends_with(":" + std::to_string(port));
+}
+
+/// Whether the name server or controller at `address` is part of the node.
+bool is_part_of(const std::string& host, const settings& node, const std::string& address) {
+  if (!node.has("namesrv") && !node.has("controller")) return false;
+  if (!host.empty()) return address.starts_with(host + ":");
+  return (node.has("namesrv") && has_port(address, node.name_server.listen_port))
+         || (node.has("controller") && has_port(address, node.controller.listen_port));
+}
+
+std::size_t listed_brokers(const cluster_report& site, const std::string& name_server) {
+  const auto found =
+    std::ranges::find(site.name_servers, name_server, &name_server_report::address);
+  return found != site.name_servers.end() && found->cluster ? brokers_of(*found->cluster).size()
+                                                            : 0;
+}
+
+std::ptrdiff_t working_controllers(const cluster_report& site) {
+  return std::ranges::count_if(site.controllers,
+                               [&](const auto& one) { return is_working(site, one); });
+}
+
+bool is_caught_up(const cluster_report& site, const broker_report& replica, const settings& node) {
+  const auto& how = replica.status->replication;
+  if (how.duty == broker_duty::leading) return true;
+  if (how.duty != broker_duty::following || how.behind_bytes != 0) return false;
+  return !has_quorum_role(node)
+         || std::ranges::count(current_replicas(site, node.broker), how.member) > 0;
 }
 
 } // namespace
@@ -71,12 +100,12 @@ bool is_on(const std::string& host, const std::string& address) {
 std::string obstacle_to_stop(const cluster_report& site, const std::string& host,
                              const settings& node) {
   const auto serves_instead = [&](const auto& one) {
-    return !is_on(host, one.address) && is_serving(site, one);
+    return !is_part_of(host, node, one.address) && is_serving(site, one);
   };
   if (node.has("namesrv") && std::ranges::none_of(name_servers_of(site), serves_instead))
     return "no other name server is ready";
   const auto votes = [&](const auto& one) {
-    return !is_on(host, one.address) && is_working(site, one);
+    return !is_part_of(host, node, one.address) && is_working(site, one);
   };
   if (node.has("controller")
       && 2 * std::ranges::count_if(site.controllers, votes) <= std::ssize(site.controllers))
@@ -103,10 +132,10 @@ std::string obstacle_to_stop(const cluster_report& site, const std::string& host
 std::string obstacle_to_serve(const cluster_report& site, const std::string& host,
                               const settings& node) {
   for (const auto& one : name_servers_of(site))
-    if (node.has("namesrv") && is_on(host, one.address) && !is_serving(site, one))
+    if (is_part_of(host, node, one.address) && !is_serving(site, one))
       return one.problem.empty() ? "the brokers have not registered" : one.problem;
   for (const auto& one : site.controllers)
-    if (node.has("namesrv") && is_on(host, one.address) && !is_working(site, one))
+    if (is_part_of(host, node, one.address) && !is_working(site, one))
       return "its controller knows no leader";
   if (has_quorum_role(node)
       && std::ranges::count(current_replicas(site, node.broker), node.broker.broker_id) == 0)
@@ -114,24 +143,42 @@ std::string obstacle_to_serve(const cluster_report& site, const std::string& hos
   return {};
 }
 
+std::string obstacle_to_recover(const cluster_report& before, const cluster_report& site,
+                                const std::string& host, const settings& node) {
+  // A mere broker may have been given fewer name servers.
+  if (node.has("namesrv") || !node.has("broker"))
+    for (const auto& one : before.name_servers)
+      if (listed_brokers(site, one.address) < listed_brokers(before, one.address))
+        return "not all brokers have registered again with " + one.address;
+  if (!node.has("broker"))
+    return working_controllers(site) < working_controllers(before)
+             ? "not all controllers know their leader again"
+             : "";
+  const auto* own = replica_in(site, host, node.broker);
+  if (own == nullptr) return "the broker has not registered";
+  return is_caught_up(site, *own, node) ? "" : "the replica is not in sync";
+}
+
 bool is_standby_site(const cluster_report& site) {
   return std::ranges::any_of(site.name_servers,
                              [](const auto& one) { return is_standby(one.site.replicas); });
 }
 
-const broker_report* replica_in(const cluster_report& site, const broker_config& replica) {
+const broker_report* replica_in(const cluster_report& site, const std::string& host,
+                                const broker_config& replica) {
   for (const auto& one : site.brokers)
     if (one.status && one.broker.name.value == replica.broker_name
-        && one.status->replication.member == replica.broker_id)
+        && (host.empty() ? has_port(one.broker.address, replica.listen_port)
+                         : one.status->replication.member == replica.broker_id))
       return &one;
   return nullptr;
 }
 
-const broker_report* successor_of(const cluster_report& site, const broker_config& master) {
-  auto slaves = replicas_in_sync(site, master.broker_name);
-  std::erase(slaves, replica_in(site, master));
+const broker_report* successor_of(const cluster_report& site, const broker_report& master) {
+  auto slaves = replicas_in_sync(site, master.broker.name.value);
+  std::erase(slaves, &master);
   if (slaves.empty()) return nullptr;
   return std::ranges::max(slaves, {}, [](const auto* one) { return one->status->started_at; });
 }
 
-} // namespace cafmq::program
+} // namespace cafmq::administration
