@@ -100,6 +100,7 @@ private:
     };
     switch (what.what) {
       case deed::promote:
+      case deed::restart: // it waits until the other machines can do without the node
       case deed::wipe_disk: return;
       case deed::fill_disk:
       case deed::free_disk: return set(deed::fill_disk, !is_repair(what));
@@ -152,7 +153,8 @@ bool is_repair(const step& what) {
 
 bool has_only_planned_steps(const story& of) {
   return !of.steps.empty() && std::ranges::all_of(of.steps, [](const step& one) {
-    return one.what == deed::promote || one.what == deed::stop || one.what == deed::start;
+    return one.what == deed::promote || one.what == deed::restart || one.what == deed::stop
+           || one.what == deed::start;
   });
 }
 

@@ -71,6 +71,8 @@ constexpr step_form all_step_forms[] = {
    hits::clock, takes::nothing, trait::virtual_only | trait::keeps_liveness},
   {deed::promote, "promote", about::brokers, "", "{who} is promoted", hits::service, takes::nothing,
    trait::needs_controllers | trait::keeps_liveness},
+  {deed::restart, "restart", about::processes, "", "{who} {is} restarted in turn", hits::service,
+   takes::nothing, trait::virtual_only | trait::keeps_liveness},
   {deed::replay, "replay", about::groups, "", "{who} {is} reset to the first messages",
    hits::service, takes::progress},
   {deed::create_topic, "createTopic", about::topic, "queues", "{who} is created with {amount}",

@@ -93,6 +93,7 @@ bool applies_to(const story& of, deed kind, const std::string& process) {
   const bool is_controller = is_listed(controllers_of(of), process);
   if (kind == deed::set_controllers) return is_controller;
   if (kind == deed::power_cut) return true;
+  if (kind == deed::restart) return is_listed(nodes_of(of), process);
   if (form_of(kind).of == step_object::disks) return is_broker || is_controller;
   return form_of(kind).of != step_object::brokers || is_broker;
 }

@@ -158,6 +158,7 @@ enum class deed : std::uint8_t {
   wipe_disk,         ///< of a dead broker: it begins with an empty one
   move_clock,        ///< of a process, by `by`, which may be negative
   promote,           ///< a broker: it takes over from the master, which hands over everything
+  restart,           ///< nodes, one after the other, as `cafmq cluster rollout` does
   replay,            ///< a group: it goes back to the first message of each queue
   create_topic,      ///< `topic` with `queues` queues on all running brokers
   change_topic,      ///< `topic` gets `queues` queues

@@ -333,6 +333,11 @@ private:
       fault(path + "at", "must be a time for the step " + std::string{form.key});
     if ((what.what == deed::promote_site || what.what == deed::force_site) && !has_standby(of_))
       fault(path + std::string{form.key}, "needs a broker with the setting asyncLearner");
+    const auto is_client = [&](const std::string& name) {
+      return std::ranges::count(of_.clients, name, &client_role::name) > 0;
+    };
+    if (what.what == deed::restart && std::ranges::any_of(what.who, is_client))
+      fault(path + "restart", "names a client; stop and start it instead");
     if (what.what == deed::drain && broker_names(of_).size() < 2)
       fault(path + "drain", "needs a second broker name, which takes over");
     const auto is_broker = [&](const std::string& name) {

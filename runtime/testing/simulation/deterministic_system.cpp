@@ -47,6 +47,17 @@ private:
   std::function<void(const caf::message&)> answer_;
 };
 
+errand request_errand(caf::actor receiver, caf::message request,
+                      std::function<void(const caf::message&)> then) {
+  return {[to = std::move(receiver), what = std::move(request),
+           answer = std::move(then)](caf::event_based_actor* self) {
+    const auto id = self->new_request_id(caf::message_priority::normal);
+    const caf::detail::behavior_impl::pointer handler{new any_reply{answer}, false};
+    self->add_multiplexed_response_handler(id.response_id(), caf::behavior{handler});
+    to->eq_impl(id, self->ctrl(), self->context(), what);
+  }};
+}
+
 /// Null for a job that is not an actor. A `dynamic_cast` here would take a tenth of a run's time.
 caf::scheduled_actor* actor_of(caf::resumable* job) {
   return job->subtype() == caf::resumable::scheduled_actor ? static_cast<caf::scheduled_actor*>(job)
@@ -240,12 +251,12 @@ void deterministic_system::send_untyped(const probe& sender, caf::actor to, caf:
 
 void deterministic_system::ask_untyped(const probe& sender, caf::actor to, caf::message what,
                                        std::function<void(const caf::message&)> answer) {
-  on_behalf_of(sender, [=](caf::event_based_actor* self) {
-    const auto question = self->new_request_id(caf::message_priority::normal);
-    const caf::detail::behavior_impl::pointer handler{new any_reply{answer}, false};
-    self->add_multiplexed_response_handler(question.response_id(), caf::behavior{handler});
-    to->eq_impl(question, self->ctrl(), self->context(), what);
-  });
+  on_behalf_of(sender, request_errand(std::move(to), std::move(what), std::move(answer)).run);
+}
+
+void deterministic_system::post_request(caf::actor to, caf::message what,
+                                        std::function<void(const caf::message&)> answer) {
+  caf::anon_send(asker_.self_, request_errand(std::move(to), std::move(what), std::move(answer)));
 }
 
 void deterministic_system::later(caf::timespan delay, std::function<void()> what) {

@@ -278,6 +278,10 @@ public:
                 });
   }
 
+  /// The same for a message of any type, but no actor runs within this call.
+  void post_request(caf::actor to, caf::message what,
+                    std::function<void(const caf::message&)> answer);
+
   /// Asks for an answer that needs no time; errc::request_timeout when there was none.
   template <class Reply, class Handle, class Message>
   caf::expected<Reply> ask(const Handle& to, Message what) {

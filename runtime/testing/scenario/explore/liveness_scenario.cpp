@@ -136,29 +136,28 @@ private:
   }
 
   // -- planned work -------------------------------------------------------------------------------
-  void add_planned(deed what, const std::string& who, milliseconds then) {
-    story_.steps.push_back({.at = now_, .what = what, .who = {who}});
-    now_ += then;
+  void add_planned(deed what, node_names who, milliseconds then) {
+    story_.steps.push_back({.at = now_, .what = what, .who = std::move(who)});
+    now_ += then + milliseconds{random_.between(0, 2'000)};
   }
 
-  /// All or a part of what `cluster rollout` does on the master's machine, which is `machine_`.
+  /// A switchover, the restart of a name server, or a rollout on the master's machine, which is
+  /// `machine_`. The times are those that the procedures usually take.
   void add_planned_work() {
-    constexpr milliseconds drain_time = 3s, rise_time = 3s, route_poll_time = 35s;
-    const auto machine = machine_;
+    constexpr milliseconds restart_time = 6s, route_poll_time = 35s;
+    const milliseconds switchover_time = story_.proxies ? 1s : route_poll_time;
     const auto kind = random_.between(0, 3);
-    if (kind != 0) {
-      const std::string server =
-        kind == 1 ? random_.one_of(story_.name_servers) : story_.name_servers[machine];
-      add_planned(deed::stop, server, drain_time);
-      add_planned(deed::start, server, rise_time + milliseconds{random_.between(0, 2'000)});
+    if (kind == 0) {
+      machine_ = (machine_ + random_.one_of<std::size_t>({1, 2})) % liveness_machines;
+      return add_planned(deed::promote, {replica(machine_)}, switchover_time);
     }
-    if (kind == 1) return;
-    machine_ = (machine + random_.one_of<std::size_t>({1, 2})) % liveness_machines;
-    add_planned(deed::promote, replica(machine_),
-                (story_.proxies ? 1s : route_poll_time) + milliseconds{random_.between(0, 2'000)});
-    if (kind == 0) return;
-    add_planned(deed::stop, replica(machine), 1s);
-    add_planned(deed::start, replica(machine), rise_time + 3s);
+    if (kind == 1)
+      return add_planned(deed::restart, {random_.one_of(story_.name_servers)}, restart_time);
+    add_planned(deed::restart, {story_.name_servers[machine_], replica(machine_)},
+                2 * restart_time + switchover_time);
+    // The slave that has started last takes over.
+    std::erase(start_order_, machine_);
+    start_order_.push_back(std::exchange(machine_, start_order_.back()));
   }
 
   // -- faults -------------------------------------------------------------------------------------
@@ -311,6 +310,7 @@ private:
   protocol usual_ = protocol::native;
   milliseconds now_{0};
   std::size_t machine_ = 0; ///< the faulty one
+  std::vector<std::size_t> start_order_{0, 1, 2};
   std::vector<step> repairs_;
 };
 

@@ -5,13 +5,11 @@
 #include <utility>
 
 #include "messages/admin.hpp"
-#include "messages/admin/group_list.hpp"
 #include "messages/admin/topic_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/compaction.hpp"
 #include "messages/message_type.hpp"
 #include "messages/names.hpp"
-#include "runtime/admin/unread_queues.hpp"
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 
 namespace cafmq::scenario {
@@ -66,7 +64,6 @@ caf::error topic_changes::put(const std::string& topic, std::int32_t queues,
 
 caf::error topic_changes::carry_out(const step& what, const std::vector<std::string>& brokers) {
   assert(!what.topic.empty());
-  std::erase_if(shrinking_, [&](const shrinking_topic& one) { return one.name == what.topic; });
   for (const auto& broker : brokers) {
     const auto master = master_of_(broker);
     if (master.empty()) continue;
@@ -78,60 +75,15 @@ caf::error topic_changes::carry_out(const step& what, const std::vector<std::str
       continue;
     }
     const auto known = cluster_.system.ask<topic_configs>(handle, get_topic_configs{{what.topic}});
-    if (!known || known->topics.empty()) {
-      if (what.what != deed::create_topic) continue;
+    auto config = known && !known->topics.empty() ? known->topics.front() : topic_config{};
+    if (config.topic.value.empty()) {
       if (auto problem = put(what.topic, what.queues, broker, reach::cluster)) return problem;
-      continue;
+    } else if (config.read_queues <= what.queues) { // a send has created it
+      config.read_queues = config.write_queues = what.queues;
+      if (auto problem = set_queues(broker, std::move(config))) return problem;
     }
-    auto config = known->topics.front();
-    if (config.read_queues > what.queues) {
-      shrinking_.push_back({what.topic, broker, what.queues});
-      continue;
-    }
-    config.read_queues = config.write_queues = what.queues;
-    if (auto problem = set_queues(broker, std::move(config))) return problem;
   }
-  go_on();
   return {};
-}
-
-void topic_changes::go_on() {
-  std::erase_if(shrinking_, [this](const shrinking_topic& one) { return is_shrunk(one); });
-}
-
-/// As `cafmq topic update` does it: first nobody writes to the queues that go, and when all groups
-/// have consumed them, nobody reads them any more.
-bool topic_changes::is_shrunk(const shrinking_topic& one) {
-  const auto master = master_of_(one.broker);
-  if (master.empty()) return false;
-  auto& system = cluster_.system;
-  const auto broker = cluster_.broker(master);
-  const auto known = system.ask<topic_configs>(broker, get_topic_configs{{one.name}});
-  if (!known) return code_of(known.error()) == errc::topic_not_exist;
-  if (known->topics.empty()) return true;
-  auto config = known->topics.front();
-  if (config.write_queues > one.queues) {
-    config.write_queues = one.queues;
-    (void)set_queues(one.broker, config); // else at the next look
-    return false;                         // until all clients have heard of it
-  }
-  const administration::queue_range going{one.queues, config.read_queues};
-  const auto stored = system.ask<topic_stats>(broker, get_topic_stats{{one.name}, going.end});
-  const auto summaries = system.ask<group_list>(broker, list_groups{});
-  if (!stored || !summaries) return false;
-  std::vector<group_description> groups;
-  for (const auto& summary : summaries->groups) {
-    if (!summary.consumers) continue;
-    // A group with offsets would wait for its members' commits.
-    auto group =
-      system.ask<group_description>(broker, describe_group{summary.group, summary.topics.empty()});
-    if (!group) return false;
-    groups.push_back(std::move(*group));
-  }
-  if (!administration::unread_messages_in({one.name}, {one.broker}, *stored, groups, going).empty())
-    return false;
-  config.read_queues = one.queues;
-  return !set_queues(one.broker, config);
 }
 
 } // namespace cafmq::scenario

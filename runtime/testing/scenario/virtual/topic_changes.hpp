@@ -13,7 +13,7 @@ namespace cafmq::scenario {
 /// No error for a change that is in effect on the master, although too few replicas have it.
 caf::error unless_in_effect(const caf::error& why);
 
-/// What the steps of a story do to topics, on each master that answers.
+/// Creates and deletes the topics of a story, on each master that answers.
 class topic_changes {
 public:
   /// The process that is the master of a broker name now; empty: none.
@@ -30,27 +30,15 @@ public:
   /// Creates a topic under a broker name, or gives it more queues.
   caf::error put(const std::string& topic, std::int32_t queues, const std::string& broker,
                  reach how);
-  /// Pre: `what` creates, changes or deletes a topic; `brokers`: broker names.
+  /// Pre: `what` creates or deletes a topic; `brokers`: broker names.
   caf::error carry_out(const step& what, const std::vector<std::string>& brokers);
 
-  /// Queues that go are read until they are empty; `go_on` looks whether they are.
-  bool is_complete() const { return shrinking_.empty(); }
-  void go_on();
-
 private:
-  struct shrinking_topic {
-    std::string name;
-    std::string broker;
-    std::int32_t queues;
-  };
-
   caf::error set_queues(const std::string& broker, topic_config config);
-  bool is_shrunk(const shrinking_topic& one);
 
   simulation::simulated_cluster& cluster_;
   const story& story_;
   master_finder master_of_;
-  std::vector<shrinking_topic> shrinking_;
 };
 
 } // namespace cafmq::scenario

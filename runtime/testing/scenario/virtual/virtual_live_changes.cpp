@@ -53,24 +53,6 @@ caf::error virtual_performance::retain(const step& what) {
   return problem;
 }
 
-caf::error virtual_performance::drain(const std::string& broker) {
-  const auto names = broker_names(story_);
-  const auto target = *std::ranges::find_if(names, [&](const auto& one) { return one != broker; });
-  auto problem = make_error(errc::broker_not_exist, "no replica responds");
-  for (const auto* replica : members_of(story_, broker))
-    if (answers(replica->name)) problem = set_while_running(replica->name, {"drainTo=" + target});
-  return problem;
-}
-
-caf::error virtual_performance::cancel_drain(const std::string& broker) {
-  auto problem = make_error(errc::broker_not_exist, "no replica responds");
-  for (const auto* replica : members_of(story_, broker))
-    if (answers(replica->name))
-      problem = outcome_of<settings_changed>(cluster_.system, cluster_.broker(replica->name),
-                                             change_settings{{"drainTo="}, {"brokerPermission"}});
-  return problem;
-}
-
 caf::error virtual_performance::set_controllers(const std::vector<std::string>& controllers) {
   change_controllers wanted;
   for (const auto& name : controllers)

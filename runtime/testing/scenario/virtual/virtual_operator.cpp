@@ -92,6 +92,10 @@ caf::expected<broker_config> virtual_performance::config_of(const broker_role& b
 }
 
 caf::error virtual_performance::operate(const step& what) {
+  if (simulated_operator::runs(what.what)) {
+    operator_.begin(what, step_);
+    return {};
+  }
   if (what.what == deed::skip) {
     tell({{}, happening::step_done, "", {}, {}, to_text(what)});
     skip(what.by);
@@ -106,12 +110,7 @@ caf::error virtual_performance::operate(const step& what) {
     done.who = {name};
     auto problem = operate_on(done, name);
     if (code_of(problem) == errc::config_invalid) return problem;
-    const bool is_pending = !problem && disturbs(what.what, step_disturbs::sites);
-    auto told =
-      step_result(name, to_text(done) + (is_pending ? " as soon as the command succeeds" : ""),
-                  problem ? cafmq::sentence(problem) : "");
-    if (reason_of(problem) == error_reason::static_topic) told.tag = event_tag::drain_refused;
-    tell(std::move(told));
+    tell(step_result(name, to_text(done), problem ? cafmq::sentence(problem) : ""));
   }
   return {};
 }
@@ -128,18 +127,8 @@ caf::error virtual_performance::operate_on(step& what, const std::string& name) 
           member->pops = what.by;
       return {};
     case deed::set: return set_while_running(name, what.settings);
-    case deed::drain: return drain(broker_name_of(story_, name));
-    case deed::cancel_drain: return cancel_drain(broker_name_of(story_, name));
     case deed::resend: resend(name); return {};
     case deed::recall: recall(name); return {};
-    case deed::promote_site:
-    case deed::force_site:
-      sites_.promote(
-        is_in_standby_site(story_, name), what.what == deed::force_site,
-        [this, name, index = step_] {
-          tell({{}, happening::said, name, {}, {}, "the move of the site is complete", index});
-        });
-      return {};
     case deed::force_master:
       if (!master_of(broker_name_of(story_, name)).empty())
         return make_error(errc::invalid_parameter, "it has a master");
@@ -355,13 +344,6 @@ bool virtual_performance::resend_truncated(const std::string& replica) {
     static_cast<void>(
       set_while_running(master, {"maxMessageSize=4194304", "timerMaxDelaySec=31536000",
                                  "rejectTransactionMessage=false"}));
-    const auto is_in_its_site = [&](const broker_role* one) {
-      return is_in_standby_site(story_, one->name) == is_in_standby_site(story_, master);
-    };
-    // As `site promote --lower-quorum` does. A site with one replica refuses all sends otherwise.
-    if (has_step(story_, {deed::force_site})
-        && std::ranges::count_if(members_of(story_, broker), is_in_its_site) == 1)
-      static_cast<void>(set_while_running(master, {"minInSyncReplicas=1"}));
     return resend_truncated_on(
       cluster_.system, cluster_.broker(master), cluster_.disk(replica),
       [this](std::string message) {

@@ -91,7 +91,7 @@ virtual_performance::virtual_performance(std::uint64_t seed)
       log_(std::make_shared<const log::sink>([this](const log::line& line) {
         if (line.severity < log::level::info) return;
         const auto who = cluster_.system.scheduler().name_of(cluster_.system.scheduler().running());
-        if (!who.empty())
+        if (!who.empty() && who != simulation::operator_process)
           tell(tagged(tag_of_log_event(line.event),
                       {{}, happening::said, who, {}, {}, line.sentence}));
       })),
@@ -146,9 +146,13 @@ virtual_performance::virtual_performance(std::uint64_t seed)
 
 void virtual_performance::pass_until(story_time time) {
   const log::redirection logging{log_};
-  for (; !topics_.is_complete() && now() + 1s < time; topics_.go_on())
-    cluster_.system.advance(1s);
-  if (time > now()) cluster_.system.advance(time - now());
+  const auto is_due = [this] { return operator_.has_process_step(); };
+  while (time > now() && cluster_.system.advance_until(is_due, time - now()))
+    operator_.do_process_steps([this](const step& what, int index) {
+      step_ = index;
+      static_cast<void>(carry_out(what)); // the restart sees whether the process runs
+      step_ = -1;
+    });
 }
 
 void virtual_performance::tell(event what) {
@@ -360,7 +364,7 @@ bool virtual_performance::is_quiet(std::string& problem) {
         name + " still waits for the outcome of " + std::to_string(client.sent->open) + " messages";
       return false;
     }
-  if (!(problem = sites_.awaited()).empty()) return false;
+  if (!(problem = operator_.awaited()).empty()) return false;
   for (const auto& broker : broker_names(story_))
     if (!(problem = unfinished_at(broker)).empty()) return false;
   return true;
@@ -377,7 +381,7 @@ std::string virtual_performance::unfinished_at(const std::string& broker) {
     if (const auto* role = std::get_if<member_role>(&client.role.does);
         role && role->broadcasting && client.consumer && problem.empty())
       problem = unfinished_member(system, client.consumer, name, handle, broker, *role);
-  for (const auto& server : sites_.name_servers())
+  for (const auto& server : operator_.name_servers())
     if (problem.empty())
       problem = untold_topic(system, cluster_.name_server(server), server, handle, broker);
   if (problem.empty()) problem = unfinished_copies(broker);
@@ -446,9 +450,8 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   const auto await_quiet = [&] {
     while (!(result.is_quiet = is_quiet(result.problem)) && now() < deadline) {
       resume_groups();
-      cluster_.system.advance(wait);
+      pass_until(now() + wait);
       wait = std::min(2 * wait, longest_wait);
-      topics_.go_on();
       if (is_long) help_to_settle(so_far);
       for (const auto& name : processes_) // some may have been about to stop
         static_cast<void>(start(name));
@@ -471,9 +474,10 @@ last_look virtual_performance::settle(std::chrono::milliseconds limit) {
   }
   if (read_corrupt_indexes()) await_quiet();
   if (result.is_quiet) result.problem.clear();
+  operator_.interrupt_all();
   for (const auto& broker : broker_names(story_))
     look_at_replicas(broker, result);
-  for (const auto& server : sites_.name_servers())
+  for (const auto& server : operator_.name_servers())
     look_at_name_server(cluster_.system, cluster_.name_server(server), server, result);
   records_.look();
   result.audit = records_.take();

@@ -19,9 +19,9 @@
 #include "runtime/testing/scenario/stage.hpp"
 #include "runtime/testing/scenario/virtual/duty_watch.hpp"
 #include "runtime/testing/scenario/virtual/record_watch.hpp"
+#include "runtime/testing/scenario/virtual/simulated_operator.hpp"
 #include "runtime/testing/scenario/virtual/simulated_stores.hpp"
 #include "runtime/testing/scenario/virtual/single_fault_rule.hpp"
-#include "runtime/testing/scenario/virtual/site_operator.hpp"
 #include "runtime/testing/scenario/virtual/topic_changes.hpp"
 #include "runtime/testing/scenario/virtual/virtual_clients_actor.hpp"
 #include "runtime/testing/simulation/simulated_cluster.hpp"
@@ -60,7 +60,7 @@ public:
   /// Null when this client does not run, or sends nothing.
   producer_handle producer(const std::string& client) const { return clients_.at(client).producer; }
   simulation::simulated_cluster& cluster() { return cluster_; }
-  std::vector<std::string> active_name_servers() const { return sites_.name_servers(); }
+  std::vector<std::string> active_name_servers() const { return operator_.name_servers(); }
   /// Everything that it was opened with, and the clients that were added.
   const story& played() const { return story_; }
   topic_changes& topics() { return topics_; }
@@ -174,8 +174,6 @@ private:
   // Changes of a running cluster, in virtual_live_changes.cpp.
   caf::error set_while_running(const std::string& broker, const std::vector<std::string>& settings);
   caf::error retain(const step& what);
-  caf::error drain(const std::string& broker);
-  caf::error cancel_drain(const std::string& broker);
   caf::error set_controllers(const std::vector<std::string>& controllers);
 
   // Mistakes with a tier, in virtual_tier.cpp.
@@ -211,9 +209,11 @@ private:
   simulated_stores store_files_{cluster_, story_};
   store_steps stores_{store_files_};
   single_fault_rule single_fault_{cluster_, story_};
-  site_operator sites_{cluster_, story_};
   bool has_elected_by_hand_ = false;
   node_settings settings_;
+  /// Last, because its interrupted commands still tell their results.
+  simulated_operator operator_{cluster_, story_, settings_,
+                               [this](event what) { tell(std::move(what)); }};
 };
 
 } // namespace cafmq::scenario

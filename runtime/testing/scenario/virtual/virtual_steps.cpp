@@ -23,7 +23,7 @@ using simulation::link_state;
 bool may_change_master(deed what) {
   return what == deed::stop || what == deed::kill || what == deed::freeze || what == deed::power_cut
          || what == deed::cut || what == deed::promote || what == deed::fill_disk
-         || what == deed::stall_disk;
+         || what == deed::stall_disk || what == deed::restart;
 }
 
 } // namespace
@@ -66,7 +66,8 @@ caf::error virtual_performance::carry_out(const step& what) {
   if (is_long_running(story_) && what.what == deed::stop)
     for (const auto& broker : broker_names(story_))
       records_.note_progress(master_of(broker));
-  if (has_trait(what.what, step_trait::long_running)) return operate(what);
+  if (has_trait(what.what, step_trait::long_running) || simulated_operator::runs(what.what))
+    return operate(what);
   switch (what.what) {
     case deed::power_cut:
       for (const auto& name : what.who)
@@ -78,8 +79,8 @@ caf::error virtual_performance::carry_out(const step& what) {
     case deed::delay:
     case deed::lose: change_links(what); break;
     case deed::create_topic:
-    case deed::change_topic:
     case deed::delete_topic:
+      operator_.leave_topic(what.topic);
       if (const auto problem = topics_.carry_out(what, broker_names(story_))) {
         tell(step_result("", to_text(what), sentence(problem)));
         return {};
