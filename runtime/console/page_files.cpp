@@ -17,7 +17,8 @@
   X(ask) X(changes) X(charts) X(cluster) X(console) X(dialog) X(draw) X(groups) X(message_parts)   \
   X(messages) X(parts) X(picture) X(route) X(search) X(system) X(text) X(topics) X(waiting)      \
   X(lanes) X(change_fields) X(plan) X(topic_changes) X(group_changes) X(send_changes)              \
-  X(cluster_changes) X(access_changes) X(drain_changes) X(timer_changes) X(delivery_changes)
+  X(cluster_changes) X(access_changes) X(drain_changes) X(timer_changes) X(delivery_changes)     \
+  X(paging) X(scheduled) X(message_search)
 // clang-format on
 
 #define CAFMQ_SCRIPT_FILE(name) CAFMQ_PAGE_FILE(name, CAFMQ_PAGE_DIR "/" #name ".js");

@@ -5,14 +5,16 @@ import {brokerPage, clusterPage} from './cluster.js';
 import {may, openDialog} from './dialog.js';
 import {draw, h} from './draw.js';
 import {groupPage, groupsPage} from './groups.js';
-import {deadLettersPage, messagePage, messagesPage} from './messages.js';
+import {messagesPage} from './message_search.js';
+import {deadLettersPage, messagePage} from './messages.js';
 import {empty, heading} from './parts.js';
 import {here, link} from './route.js';
+import {timersPage} from './scheduled.js';
 import {startSearch} from './search.js';
 import {accessPage, clientsPage, settingsPage} from './system.js';
 import {clockTime, setClock} from './text.js';
 import {topicPage, topicsPage} from './topics.js';
-import {timersPage, transactionsPage} from './waiting.js';
+import {transactionsPage} from './waiting.js';
 
 /// `load(fields)` asks the node, `draw(answer, fields)` describes the page; `every` this many
 /// milliseconds it is asked again.
