@@ -124,6 +124,11 @@ void simulated_cluster::configure_broker(const std::string& name, broker_config 
   std::get<broker_machine>(at(name).role).config = named(std::move(config), name);
 }
 
+void simulated_cluster::configure_controller(const std::string& name,
+                                             const controller_config& config) {
+  std::get<controller_machine>(at(name).role).config = config;
+}
+
 void simulated_cluster::use_controllers(const std::string& broker, bool uses) {
   std::get<broker_machine>(at(broker).role).uses_controllers = uses;
 }

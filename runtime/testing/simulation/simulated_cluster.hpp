@@ -56,6 +56,7 @@ public:
   void add_client(const std::string& name, const client_config& config = {});
   /// For its next start. What is filled in is as above.
   void configure_broker(const std::string& name, broker_config config);
+  void configure_controller(const std::string& name, const controller_config& config);
   /// For its next start: whether it uses the controllers, as it does by default.
   void use_controllers(const std::string& broker, bool uses);
   /// For its next start: its tieredStoreFilePath; nullopt: the configured one.

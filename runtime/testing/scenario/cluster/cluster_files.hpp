@@ -35,7 +35,7 @@ public:
   /// Writes all files, and keeps the keys that are there. `of` must outlive it.
   cluster_files(const story& of, local_placement where);
 
-  /// Applies a step `configure` or `joinControllers` to the file of one of its brokers.
+  /// As `node_settings::change`, for the file of that node.
   void change(const step& what, const std::string& broker);
   /// Gives one replica another tier, or none if `path` is empty.
   void move_tier(const std::string& replica, const std::string& path);

@@ -48,7 +48,8 @@ caf::expected<settings> node_settings::of(const std::string& node) const {
   defaults.sections.emplace(
     std::ranges::count(all_name_servers(scenario_), node) > 0 ? "namesrv" : "controller");
   if (defaults.has("controller")) defaults.controller.balance_masters = scenario_.balances_masters;
-  if (elects_first_replica_alone())
+  // It only lets the scenario begin. Later it could make an empty replica the master.
+  if (elects_first_replica_alone() && !wiped_.contains(node))
     defaults.controller.initial_replicas = 1;
   else if (scenario_.controllers > 1 && has_pair_with_quorum())
     defaults.controller.initial_replicas = 2;
@@ -126,6 +127,7 @@ bool node_settings::uses_controllers(const std::string& broker) const {
 
 void node_settings::change(const step& what, const std::string& broker) {
   if (what.what == deed::join_controllers) joined_.insert(broker);
+  if (what.what == deed::wipe_disk) wiped_.insert(broker);
   std::ranges::copy(what.settings, std::back_inserter(changed_[broker]));
 }
 

@@ -28,7 +28,7 @@ public:
   /// Whether a first election cannot wait for the other replicas, because some node starts later.
   bool elects_first_replica_alone() const;
   bool uses_controllers(const std::string& broker) const;
-  /// Applies a step `configure` or `joinControllers` to one of its brokers.
+  /// Applies a step `configure` or `joinControllers` to a broker, or `wipeDisk` to a controller.
   void change(const step& what, const std::string& broker);
 
 private:
@@ -40,7 +40,7 @@ private:
   const story& scenario_;
   broker_config defaults_;
   std::map<std::string, std::vector<std::string>> changed_; ///< by broker process
-  std::set<std::string> joined_;
+  std::set<std::string> joined_, wiped_;
 };
 
 } // namespace cafmq::scenario

@@ -340,6 +340,8 @@ caf::error performance::harm_disk(const step& what, int index) {
                      + " is running, and a real disk can only be changed while its broker is down; "
                        "kill it first, or omit --real");
     if (const auto failed = stores_.apply(what, name)) problem = sentence(failed);
+    if (what.what == deed::wipe_disk && std::ranges::count(controllers_of(story_), name) > 0)
+      cluster_.files().change(what, name);
   }
   events_.push_back(step_done(what, index, problem));
   return {};

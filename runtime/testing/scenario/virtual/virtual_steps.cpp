@@ -302,7 +302,11 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
                       [&] { problem = tear_log(disk, what.amount, random_); });
       break;
     default:
-      if (!cluster_.runs(broker)) records_.replace(broker, [&] { cluster_.wipe(broker); });
+      if (cluster_.runs(broker)) break;
+      records_.replace(broker, [&] { cluster_.wipe(broker); });
+      if (std::ranges::count(controllers_of(story_), broker) == 0) break;
+      settings_.change(what, broker);
+      cluster_.configure_controller(broker, settings_.of(broker)->controller);
       break;
   }
   return problem;
