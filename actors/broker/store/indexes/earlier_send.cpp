@@ -278,9 +278,12 @@ private:
       if (sent.topic == half_topic) return;
       kind = repeat_kind::same_key;
     }
-    one.first.repeat = kind;
-    one.first.first_id = unique_key_of(*first);
     one.twin = static_cast<std::size_t>(first - drafts.data());
+    // The attempt that this one retries can itself be a repeat.
+    const auto& twin = result_.messages[*one.twin].first;
+    const bool is_first_copy = twin.repeat == repeat_kind::none;
+    one.first.repeat = is_first_copy ? kind : twin.repeat;
+    one.first.first_id = is_first_copy ? unique_key_of(*first) : twin.first_id;
   }
 
   const store_contents& contents_;

@@ -205,6 +205,9 @@ TEST_CASE("earlier_send: a key is found in the log and in its own batch, and kee
   CHECK(found[1].first.first_id == "1");
   CHECK(found[2].twin == 0u);
   CHECK(found[2].first.first_id == "2");
+  auto retried = keyed_batch({{"2", "b"}, {"3", "b"}, {"3", "b"}});
+  retried.sender_code = 7;
+  CHECK(find(retried).messages.at(2).first.first_id == "2");
   for (auto batch :
        {keyed_batch({{"2", "a", "other"}}), keyed_batch({{"2", "b"}, {"3", "b", "other"}})}) {
     CHECK(reason_of(find(batch).conflict) == error_reason::key_conflict);
