@@ -227,8 +227,8 @@ public:
   result<transaction_end> resolve_transaction(const std::string& id, transaction_state state);
 
   /// The message with this offset message id or unique key; of several with the key the newest.
-  /// The id of a repeat finds its first copy. `topic`: where to look for a key; empty: in all
-  /// topics. Failure: message_not_found.
+  /// The id of a repeat finds its first copy. `topic`: where to look for a key, also among the
+  /// messages that wait for it; empty: in all topics. Failure: message_not_found.
   result<received_message> view_message(const std::string& id, const topic_name& topic = {});
   /// What has become of a message: who has sent and consumed it, and which groups still have to.
   /// Parameters and failure as above.
@@ -241,7 +241,8 @@ public:
   /// Recalls one of those. Failures: as above.
   result<message_recalled> recall_scheduled(const scheduled_message& message);
   /// Messages with this key or unique key that were stored from `begin` to `end`, oldest first;
-  /// from each broker `count_max` at most.
+  /// from each broker the newest `count_max`. This and the next two return fewer only if there
+  /// are no more, and fail while a broker of the topic or its tier cannot be read.
   result<std::vector<received_message>> query_messages(const topic_name& topic,
                                                        const std::string& key, int count_max = 32,
                                                        wall_time_ms begin = 0,

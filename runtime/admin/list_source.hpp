@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "messages/admin/topic_stats.hpp"
+#include "messages/codec/list_position.hpp"
 #include "messages/consuming.hpp"
 #include "runtime/admin/cluster_questions.hpp"
-#include "runtime/admin/list_position.hpp"
 #include "runtime/admin/message_cursor.hpp"
 
 // The sorted parts that a `message_cursor` merges.

@@ -35,7 +35,7 @@ def test_a_search_names_a_missing_broker(cluster):
     cluster.run("topic create orders")
 
     def missing():
-        return [json.loads(fetch(node, f"/api/messages?topic=orders&{query}")).get("missing", []) for query in ("key=42", "begin=1")]
+        return [json.loads(fetch(node, f"/api/messages?topic=orders&{query}"))["gaps"] for query in ("key=42", "begin=1")]
 
     assert missing() == [[], []]
     other.kill()

@@ -1,4 +1,4 @@
-#include "runtime/admin/list_position.hpp"
+#include "messages/codec/list_position.hpp"
 
 #include <charconv>
 
