@@ -10,13 +10,11 @@
 #include <vector>
 
 #include "messages/received_message.hpp"
-#include "runtime/admin/admin_types.hpp"
+#include "runtime/admin/cluster_questions.hpp"
 
 // The cursor behind all searches, lists and exports of messages. No group notices it.
 
 namespace cafmq {
-
-class cluster_questions;
 
 /// By store time. Scheduled messages come by broker, in the order of their queues.
 enum class list_order : std::uint8_t { oldest_first, newest_first };

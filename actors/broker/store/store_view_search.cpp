@@ -312,6 +312,7 @@ caf::expected<key_page> read_key_page(const store_view& view, const store_conten
       || !may_be_tiered(query.topic)
       || (catalog->queues.empty() && !contents.sealed.tier.is_incomplete))
     return page;
+  tier->has_local_result = true; // the caller can list the other pages if this one fails in time
   caf::expected<key_page> older{key_page{.next = log_begin}};
   if (query.page->before <= log_begin)
     older = contents.sealed.tier.is_incomplete
