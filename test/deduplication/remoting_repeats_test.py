@@ -1,5 +1,7 @@
 """Each kind of send of Apache's remoting client for Java, with two broker names. The driver is RepeatDriver.java."""
 
+import ctypes
+import functools
 import itertools
 import time
 
@@ -51,12 +53,17 @@ def copies(receipts):
     return {key: one.copy for key, one in receipts.items()}
 
 
-def homes(site, topic):
-    """The broker name of each body. No body may be there twice, and each broker must have some."""
+def places(site, topic):
+    """The broker name of each body. No body may be there twice."""
     stored = site.stored(topic)
     result = {one["body"]: one["brokerName"] for one in stored}
-    assert len(result) == len(stored) and set(result.values()) == set(BROKERS)
+    assert len(result) == len(stored)
     return result
+
+
+def home_of(key):
+    """Each broker has four queues."""
+    return BROKERS[abs(ctypes.c_int32(functools.reduce(lambda known, one: known * 31 + ord(one), key, 0)).value) % 8 // 4]
 
 
 def test_a_repeat_gets_the_first_receipt_at_each_broker(site, java):
@@ -64,7 +71,17 @@ def test_a_repeat_gets_the_first_receipt_at_each_broker(site, java):
     first, *repeats = (send_keys(java, topic, "at", broker) for broker in (*BROKERS, BROKERS[0]))
     assert [copies(one) for one in repeats] == [copies(first)] * 2
     assert {one["body"]: (one["msgId"], one["offsetMsgId"], str(one["queueOffset"])) for one in site.stored(topic)} == copies(first)
-    assert sorted(homes(site, topic)) == sorted(KEYS)
+    assert places(site, topic) == dict.fromkeys(KEYS, BROKERS[0])
+
+
+def test_a_selector_keeps_its_queue_and_order(site, java):
+    topic = new_topic(site)
+    assert {home_of(key) for key in KEYS} == set(BROKERS)
+    receipts = send_keys(java, topic, "at", "broker-b")
+    assert {one.asked_broker for one in receipts.values()} == {"broker-b"}
+    stored = sorted(site.stored(topic), key=lambda one: one["queueOffset"])
+    assert [one["body"] for one in stored] == KEYS
+    assert len({(one["brokerName"], one["queueId"]) for one in stored}) == 1
 
 
 @pytest.mark.parametrize("second_broker", BROKERS)
@@ -93,7 +110,8 @@ def test_a_forwarded_transaction_commits_without_a_check(site, java):
     topic = new_topic(site)
     receipts = send_keys(java, topic, "transaction")
     site.await_count(topic, len(KEYS))
-    home = homes(site, topic)
+    home = places(site, topic)
+    assert home == {key: home_of(key) for key in KEYS}
     assert {one.asked_broker for key, one in receipts.items() if one.asked_broker != home[key]} == set(BROKERS)
     send_keys(java, topic, "transaction")
     wait_for(lambda: not site.ask("transaction list", code=(0, 3)), "the end of all transactions", 30)
@@ -134,9 +152,9 @@ def test_a_batch_has_new_keys_and_repeats_of_both_homes(site, java, broker):
     send_keys(java, topic, keys=KEYS[::2])
     batch = [*KEYS, KEYS[1]]
     receipt = java.send("batch at", topic, ",".join(batch), broker)
-    assert sorted(homes(site, topic)) == sorted(KEYS)
-    places = {one["body"]: one["offsetMsgId"] for one in site.stored(topic)}
-    assert receipt.offset_id.split(",") == [places[key] for key in batch]
+    assert sorted(places(site, topic)) == sorted(KEYS)
+    ids = {one["body"]: one["offsetMsgId"] for one in site.stored(topic)}
+    assert receipt.offset_id.split(",") == [ids[key] for key in batch]
 
 
 def test_a_recall_frees_the_key_of_a_timer(site, java):
@@ -152,7 +170,7 @@ def test_a_recall_frees_the_key_of_a_timer(site, java):
     site.await_count(topic, len(KEYS))
     send_keys(java, topic)
     assert {one["body"]: one["msgId"] for one in site.stored(topic)} == {key: one.own_id for key, one in again.items()}
-    assert sorted(homes(site, topic)) == sorted(KEYS)
+    assert sorted(places(site, topic)) == sorted(KEYS)
 
 
 def test_one_way_sends_are_stored_once(site, java):
@@ -163,7 +181,7 @@ def test_one_way_sends_are_stored_once(site, java):
     for broker in BROKERS:  # these follow the one-way sends on each path
         receipts = send_keys(java, topic, "at", broker)
         assert all(one.first_id != one.own_id for one in receipts.values())
-    assert sorted(homes(site, topic)) == sorted(KEYS)
+    assert sorted(places(site, topic)) == sorted(KEYS)
 
 
 @pytest.mark.parametrize("broker", BROKERS)
@@ -184,7 +202,7 @@ def test_mqadmin_sets_and_removes_the_window(site, java):
     assert update("+deduplication.window=1h").count("success") == len(BROKERS)
     for broker in BROKERS:
         send_keys(java, "by-mqadmin", "at", broker)
-    assert sorted(homes(site, "by-mqadmin")) == sorted(KEYS)
+    assert sorted(places(site, "by-mqadmin")) == sorted(KEYS)
     assert update("-deduplication.window").count("success") == len(BROKERS)
     send_keys(java, "by-mqadmin")
     assert site.bodies("by-mqadmin") == sorted(KEYS * 2)
@@ -217,20 +235,21 @@ def test_retries_dead_letters_and_resends_are_no_repeats(site, java, monkeypatch
     assert site.bodies(topic) == ["poison"]
 
 
-def test_only_the_keys_of_a_home_without_a_master_fail(own_site):
+def test_only_the_keys_that_need_a_broker_without_a_master_fail(own_site):
     own_site.start_lone_brokers()
     topic, java = new_topic(own_site), own_site.start_producer("repeats")
-    send_keys(java, topic, keys=KEYS[::2])
+    first = {"broker-a": KEYS[::3], "broker-b": KEYS[1::3]}
+    for broker, keys in first.items():
+        send_keys(java, topic, "at", broker, keys=keys)
     own_site.nodes["broker-b"].kill()
     results = {key: java.start_send("at", topic, key, "broker-a") for key in KEYS}
     problems = {key: problem for key, one in results.items() if (problem := one.result(COMMAND_SECONDS))}
     own_site.nodes["broker-b"].start()
     wait_for(lambda: set(own_site.masters()) == set(BROKERS), "the return of broker-b")
     send_keys(java, topic, "at", "broker-b", keys=problems)
-    home = homes(own_site, topic)
-    assert sorted(home) == sorted(KEYS)
-    assert set(problems) == {key for key in KEYS if home[key] == "broker-b"}
-    assert all("CODE: 14" in one and "key belongs on broker broker-b" in one for one in problems.values()), problems
+    assert sorted(places(own_site, topic)) == sorted(KEYS)
+    assert set(problems) == {*first["broker-b"], *(key for key in KEYS[2::3] if home_of(key) == "broker-b")}
+    assert all("CODE: 14" in one and "broker broker-b, which fails" in one for one in problems.values()), problems
 
 
 def test_keys_survive_the_crashes_of_a_lone_broker(own_site):
@@ -249,7 +268,8 @@ def test_keys_survive_a_drain(own_site):
     own_site.start_lone_brokers()
     topic, java = new_topic(own_site), own_site.start_producer("repeats")
     first = send_keys(java, topic)
-    home = homes(own_site, topic)
+    home = places(own_site, topic)
+    assert set(home.values()) == set(BROKERS)
     assert own_site.ask("cluster drain broker-b --drop-unread")[-1]["canStop"]
     own_site.nodes["broker-b"].stop()
     assert copies(send_keys(java, topic, "at", "broker-a")) == copies(first)

@@ -101,13 +101,19 @@ def test_different_windows_are_reported_with_their_remedy(two_brokers: Cluster, 
         return [one["what"] for one in two_brokers.ask("doctor", code=None) if one["state"] == "disagreement"]
 
     remedy = "topic update payments --deduplicate 1h"
-    two_brokers.cafmq("topic update payments --broker broker-b --deduplicate", window)
+    assert "--broker" in two_brokers.run("topic update payments --broker broker-b --deduplicate", window, code=1).stderr
+    port = json.loads(two_brokers.nodes["broker-b"].file.read_text())["broker"]["listenPort"]
+    with Connection(port) as broker:  # as mqadmin does
+        broker.must(request(UPDATE_TOPIC, topic="payments", defaultTopic="TBW102", readQueueNums=4, writeQueueNums=4, perm=6,
+                            topicFilterType="SINGLE_TAG", order="false",
+                            attributes="-deduplication.window" if window == "none" else f"+deduplication.window={window}"))
     assert two_brokers.cafmq("topic show payments").endswith(
         f"deduplication window on broker-a: 1h\ndeduplication window on broker-b: {window}\n"
         f"the windows differ, so repeats can be stored; run cafmq {remedy}\n")
     warning = ("cafmq: repeats can be stored, because topic payments has no deduplication window on broker-b; "
                f"to change that: cafmq {remedy}\n")
-    assert two_brokers.run("produce payments --dedup-key order", text=LINES).stderr == (warning if window == "none" else "")
+    sent = two_brokers.run("produce payments --dedup-key order", text=LINES, code=None)
+    assert (warning in sent.stderr) if window == "none" else (sent.returncode, sent.stderr) == (0, "")
     wait_for(lambda: len(findings()) == 2, "both brokers report the difference")
     assert findings()[0].endswith(f"topic payments has different deduplication windows (1h here, {window} on broker broker-b), "
                                   f"so it can store repeats; run cafmq {remedy}")
@@ -145,7 +151,7 @@ def test_no_key_needs_a_broker_whose_drain_has_dropped_unread_messages(two_broke
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.parametrize("options", ["--mode sync", "--mode async", "--batch 7"])
+@pytest.mark.parametrize("options", ["--mode sync", "--mode async", "--batch 3"])
 def test_a_file_that_is_sent_again_adds_only_its_new_lines(two_brokers: Cluster, protocol: str, options: str) -> None:
     def send(text: str) -> list[Json]:
         return pay(two_brokers, *options.split(), "--set", f"protocol={protocol}", text=text)
@@ -171,7 +177,7 @@ def test_produce_reports_repeats_conflicts_and_a_key_without_effect(node: Single
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-def test_transactions_and_timers_end_at_the_home_of_their_key(two_brokers: Cluster, protocol: str) -> None:
+def test_transactions_and_timers_are_stored_once(two_brokers: Cluster, protocol: str) -> None:
     def send(key: str, *options: str) -> list[Json]:
         return pay(two_brokers, *options, "--set", f"protocol={protocol}", key=key, text=LINES)
 

@@ -140,9 +140,11 @@ TEST_CASE_FIXTURE(keyed_stage, "deduplication: a key has one home, and fails whi
   CHECK(bodies("a") == digits); // where they were sent to, in their order
   CHECK(bodies("b").empty());
   kill("b");
-  const auto partly = must<send_receipt>(keyed(digits)).messages;
-  for (std::size_t i = 0; i < digits.size(); ++i)
-    CHECK((partly.at(i).problem == 0) == (java_hash(digits[i]) % 2 == 0));
+  CHECK(repeats(digits, "a") == 8);
+  const texts fresh{"a", "b", "c", "d"};
+  const auto partly = must<send_receipt>(keyed(fresh)).messages;
+  for (std::size_t i = 0; i < fresh.size(); ++i)
+    CHECK((partly.at(i).problem == 0) == (java_hash(fresh[i]) % 2 == 0));
   REQUIRE_FALSE(start("b"));
   system.advance(2s);
   CHECK(repeats(digits, "b") == 8);

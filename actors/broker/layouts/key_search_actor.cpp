@@ -75,7 +75,7 @@ void key_search::send(const question& wanted) {
     lookup.logs_referrals = wanted.role != asked_as::any;
     return peers_.forward(wanted.broker, lookup, take);
   }
-  lookup.only_lists_referrals = true;
+  lookup.only_lists_referrals = wanted.role == asked_as::home;
   lookup.peers = local_send::peer_check::done;
   ports_.store(lookup, send_responder{take});
 }
@@ -127,6 +127,8 @@ bool key_search::take_failure(const question& asked, const caf::error& why) {
   const auto failed = failed_message(is_own ? why : make_error(errc::service_not_available, text));
   for (const auto number : asked.messages)
     merge_finding(one.found.messages[number], failed);
+  // A copy that is here needs no other broker.
+  if (!is_own) ask({asked.of, {broker_.config().broker_name}, asked.messages, asked_as::any});
   return true;
 }
 

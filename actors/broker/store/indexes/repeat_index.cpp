@@ -15,6 +15,8 @@ namespace cafmq {
 namespace {
 
 constexpr wall_time_ms marked_span_ms = 1'000;
+/// Twice as long as the default checks take.
+constexpr wall_time_ms open_transaction_ms = 30 * 60'000;
 
 } // namespace
 
@@ -78,6 +80,7 @@ void repeat_index::add_key(const record_view& record, wall_time_ms until) {
   if (is_half) halves_until_ = std::max(halves_until_, until);
   if (record.position.value < shared_->first_position.load(std::memory_order_relaxed))
     shared_->first_position = record.position.value;
+  if (is_half) until += open_transaction_ms; // its window begins with the commit
   if (until <= told_until_ && topic == told_topic_) return;
   told_topic_ = topic;
   told_until_ = until + marked_span_ms;
