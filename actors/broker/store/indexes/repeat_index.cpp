@@ -15,7 +15,7 @@ namespace cafmq {
 namespace {
 
 constexpr wall_time_ms marked_span_ms = 1'000;
-/// Twice as long as the default checks take.
+/// Four times as long as the default checks take.
 constexpr wall_time_ms open_transaction_ms = 30 * 60'000;
 
 } // namespace
