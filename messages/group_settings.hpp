@@ -54,6 +54,27 @@ struct skipped_range {
 };
 CAFMQ_WIRE(skipped_range)
 
+/// Dead letters that an operator has resent or discarded.
+struct settled_range {
+  queue_id queue;
+  queue_offset from;
+  queue_offset end;
+  bool is_discarded = false;
+
+  bool operator==(const settled_range&) const = default;
+};
+CAFMQ_WIRE(settled_range)
+
+struct settled_dead_letters {
+  std::vector<settled_range> ranges{}; ///< by queue and offset, and disjoint
+  /// Later dead letters are not meant, even if a lost end of the log or a deletion of their topic
+  /// has given them the same offsets.
+  wall_time_ms stored_until = 0;
+
+  bool operator==(const settled_dead_letters&) const = default;
+};
+CAFMQ_WIRE(settled_dead_letters)
+
 /// What a broker has learned from a group's consumers, and must know while they are away.
 struct observed_consumers {
   bool is_ordered = false; ///< they lock queues, or pop in order next to a lane
@@ -64,6 +85,7 @@ struct observed_consumers {
   /// While its members subscribe to different messages: the subscriptions of all. Else empty.
   std::vector<subscription> selections{};
   group_start start{}; ///< brokers take it from each other
+  settled_dead_letters dead_letters{};
 
   bool operator==(const observed_consumers&) const = default;
 };

@@ -142,10 +142,14 @@ inline constexpr std::int32_t timer_level = -1;
 
 /// Likewise: how many messages wait for you? Answer: `delayed_count`. Until it is known how far the
 /// former master was, all that have waited count.
-struct get_delayed_count {};
+struct get_delayed_count {
+  bool is_detailed = false; ///< it reads the new records for `scheduled` and `retries`
+};
 
 struct delayed_count {
   std::int64_t messages = 0;
+  std::int64_t scheduled = 0; ///< as in `broker_status`
+  std::int64_t retries = 0;
 };
 
 /// To the front door, from the actor that delivers delayed messages: this one is due. Answer:

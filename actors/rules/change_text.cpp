@@ -1,5 +1,6 @@
 #include "actors/rules/change_text.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "actors/rules/group_rules.hpp"
@@ -7,6 +8,7 @@
 #include "config/config_show.hpp"
 #include "config/field_table.hpp"
 #include "messages/admin/controller_set.hpp"
+#include "messages/admin/dead_letters.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/admin/offset_reset.hpp"
@@ -93,6 +95,11 @@ std::string change_text(const reset_offsets& request) {
             + std::to_string(one.offset.value);
   }
   return text;
+}
+
+std::string change_text(const settle_dead_letters& request) {
+  const bool discards = std::ranges::any_of(request.ranges, &settled_range::is_discarded);
+  return (discards ? "discard" : "resend") + (" dead letters of group " + request.group.value);
 }
 
 std::string change_text(const promote_member& request) {

@@ -19,6 +19,7 @@ std::string change_text(const local_group_update& request);
 std::string change_text(const delete_group& request);
 std::string change_text(const reset_offsets& request);
 std::string change_text(const remove_group_topic& request);
+std::string change_text(const settle_dead_letters& request);
 std::string change_text(const promote_member& request);
 std::string change_text(const force_master& request);
 std::string change_text(const move_site& order);

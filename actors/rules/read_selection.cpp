@@ -11,11 +11,18 @@ const std::vector<subscription>& subscriptions_in_force(const group_summary& gro
   return group.members > 0 ? group.subscriptions : settings.observed.filters;
 }
 
+bool was_skipped(const group_settings& settings, const stored_place& message) {
+  const auto& at = message.position;
+  return std::ranges::any_of(settings.observed.skipped, [&](const skipped_range& one) {
+    return one.topic == at.queue.topic && one.queue == at.queue.id && one.from <= at.offset
+           && at.offset < one.end && message.stored <= one.at;
+  });
+}
+
 exclusion exclusion_of(const group_summary& group, const stored_place& message,
                        const std::function<group_settings(const group_name&)>& settings_of,
                        const std::function<bool(const group_name&)>& was_handed_over) {
   const auto& queue = message.position.queue;
-  const auto offset = message.position.offset;
   const auto settings = settings_of(group.group);
   for (const auto& one : subscriptions_in_force(group, settings))
     if (one.topic == queue.topic && !selects_message(one, message.properties))
@@ -31,11 +38,7 @@ exclusion exclusion_of(const group_summary& group, const stored_place& message,
   if ((!lane || *owner == group.group) && family.was_in_handover(*owner, message.position))
     return exclusion::unknown_lane;
   if (*owner != group.group) return exclusion::other_lane;
-  const bool is_skipped = std::ranges::any_of(settings.observed.skipped, [&](const auto& one) {
-    return one.topic == queue.topic && one.queue == queue.id && one.from <= offset
-           && offset < one.end && message.stored <= one.at;
-  });
-  return is_skipped ? exclusion::skipped : exclusion::none;
+  return was_skipped(settings, message) ? exclusion::skipped : exclusion::none;
 }
 
 std::optional<group_name> closed_lane_of(const group_name& parent, const group_settings& settings,

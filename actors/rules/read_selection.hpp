@@ -28,6 +28,9 @@ enum class exclusion : std::uint8_t {
   skipped,
 };
 
+/// The group has begun behind the message, or was reset past it.
+bool was_skipped(const group_settings& settings, const stored_place& message);
+
 /// `settings_of` gives those of the group and of its parent. `was_handed_over` is asked for a
 /// message of a lane, with the name of the parent.
 exclusion exclusion_of(const group_summary& group, const stored_place& message,

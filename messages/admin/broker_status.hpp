@@ -33,10 +33,13 @@ struct broker_status {
   std::int32_t groups = 0;
   replication_status replication{};
   std::vector<std::string> controllers{}; ///< that decide who is the master; empty: nobody does
-  std::int64_t delayed = 0;               ///< messages that wait for their time to be delivered
+  std::int64_t delayed = 0;               ///< unfinished records of timers and delay levels
   std::int64_t transactions = 0;          ///< half messages that wait for a decision
   broker_work work{};
   machine_status machine{};
+  // Of `delayed`, the messages that will be delivered: not recalled, and not for a deleted topic.
+  std::int64_t scheduled = 0;         ///< by producers
+  std::int64_t scheduled_retries = 0; ///< after a failure or a resend
 };
 CAFMQ_WIRE(broker_status)
 

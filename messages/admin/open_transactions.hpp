@@ -13,6 +13,7 @@ namespace cafmq {
 /// Answer: `open_transactions`, the oldest first.
 struct list_transactions {
   std::int32_t count_max = 1'000;
+  queue_offset from{}; ///< leaves out those with a lower `open_transaction::half`
 };
 CAFMQ_WIRE(list_transactions)
 

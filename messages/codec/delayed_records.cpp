@@ -59,6 +59,8 @@ std::string recall_properties(std::string_view name, std::string_view due) {
   append_property(properties, recalls, name);
   append_property(properties, due_time, due);
   append_property(properties, property::tags, "_RECALL_TAG_");
+  constexpr std::size_t key_bytes_max = 1'024;
+  if (name.size() <= key_bytes_max) append_property(properties, property::keys, name);
   return properties;
 }
 

@@ -87,7 +87,8 @@ std::vector<std::uint8_t> recall_of(std::string_view topic, std::string_view uni
                                     wall_time_ms due, wall_time_ms now);
 /// To which topic a message belongs that waits.
 std::string own_topic_of(std::string_view properties);
-/// Under which name a message is recalled: as itself, or as the record that does it says.
+/// Under which name a message is recalled: as itself, or as the record that does it says. That
+/// record has the name as its key.
 std::string recall_name(std::string_view properties);
 
 struct due_message {

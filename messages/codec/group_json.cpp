@@ -53,6 +53,23 @@ public:
     }
   }
 
+  settled_dead_letters dead_letters_in(json data) {
+    settled_dead_letters result;
+    take(data, "storedUntil", result.stored_until);
+    for (const auto& one : take(data, "ranges", json::value_t::array)) {
+      if (!one.is_array() || one.size() != 4) {
+        fail("a range of settledDeadLetters", "a list of four values");
+        break;
+      }
+      auto& range = result.ranges.emplace_back();
+      read(one[0], "the queue of a range", range.queue.value);
+      read(one[1], "the start of a range", range.from.value);
+      read(one[2], "the end of a range", range.end.value);
+      read(one[3], "the last value of a range", range.is_discarded);
+    }
+    return result;
+  }
+
   retry_policy policy_in(json data) {
     retry_policy result;
     std::string type = "CUSTOMIZED";
@@ -171,6 +188,8 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
     reader.take(one, "end", range.end.value);
     reader.take(one, "at", range.at);
   }
+  settings.observed.dead_letters =
+    reader.dead_letters_in(reader.take(entry, "settledDeadLetters", type::object));
   settings.observed.start = reader.start_in(reader.take(entry, "start", type::object));
   auto modes = reader.take(entry, "requestModes", type::object);
   for (const auto& one : modes.items()) {
@@ -218,6 +237,13 @@ void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
                                 {"from", one.from.value},
                                 {"end", one.end.value},
                                 {"at", one.at}});
+  if (const auto& settled = settings.observed.dead_letters; settled != settled_dead_letters{}) {
+    auto& into = entry["settledDeadLetters"];
+    into["storedUntil"] = settled.stored_until;
+    for (const auto& one : settled.ranges) // there can be thousands
+      into["ranges"].push_back(
+        nlohmann::json::array({one.queue.value, one.from.value, one.end.value, one.is_discarded}));
+  }
   if (const auto at = settings.observed.start.at; at != 0) entry["start"]["at"] = at;
   for (const auto& one : settings.observed.start.topics)
     entry["start"]["topics"].push_back({{"topic", one.topic.value},

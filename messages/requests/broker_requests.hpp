@@ -28,6 +28,10 @@ namespace cafmq {
   X(reset_offsets, offsets_committed, broker, audited, users, to_reset(x.group, x.positions))      \
   X(remove_group_topic, offsets_committed, broker, audited, users,                                 \
     both(on_group(x.group, may_update), on_topic(x.topic, reads)))                                 \
+  X(get_message_progress, message_progress, broker, plain, users, on_group(x.group, reads))        \
+  X(get_dead_letters, dead_letter_queues, broker, large, users, on_group(x.group, reads))          \
+  X(settle_dead_letters, dead_letters_settled, broker, audited, users,                             \
+    on_group(x.group, may_subscribe))                                                              \
   /* Messages. Each one that is found needs `read_message` or `decide_transaction`, too. */        \
   X(view_message, found_messages, broker, large, users, nothing())                                 \
   X(query_messages, found_messages, broker, large, users,                                          \

@@ -287,7 +287,7 @@ void add_status(family_list& to, const broker_status& status, wall_time_ms now) 
   to.gauge("rocketmq_consumer_group_number", "Groups", status.groups);
   to.gauge("rocketmq_half_messages", "Open transactions", static_cast<double>(status.transactions));
   to.gauge("rocketmq_timing_messages", "Messages that are waiting for their delivery time",
-           static_cast<double>(status.delayed), store_labels());
+           static_cast<double>(status.scheduled), store_labels());
   to.gauge("cafmq_uptime_seconds", "Time since the broker started",
            static_cast<double>(now - status.started_at) / ms_a_second);
 }

@@ -175,13 +175,19 @@ auto delay_maker(const broker_config& config, const std::shared_ptr<const store_
           levels = delay_levels::parse(config.store.message_delay_level).value_or(delay_levels{}),
           bytes_max = due_bytes_max(config.store)](
            caf::actor_system& in, const local_broker_handle& broker, delivery_mode mode) {
-    auto made =
-      spawn_delay(in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
-                       [view](std::int32_t level) {
-                         return view->max({{std::string{schedule_topic}}, {level}});
-                       },
-                       bytes_max, mode == delivery_mode::moving,
-                       [view] { return view->extent().begin; }, mode != delivery_mode::local});
+    const auto records = [view](std::int32_t level) {
+      const local_queue queue{{std::string{schedule_topic}}, {level}};
+      return scheduled_counter::source{
+        view->shown_max(queue), view->deletions(), nullptr,
+        [=](auto offsets, const auto& visit) { return view->read_records(queue, offsets, visit); }};
+    };
+    auto made = spawn_delay(
+      in, {broker, metadata, clock, levels, [view] { return view->deletions(); },
+           [view](std::int32_t level) {
+             return view->max({{std::string{schedule_topic}}, {level}});
+           },
+           bytes_max, mode == delivery_mode::moving, [view] { return view->extent().begin; },
+           mode != delivery_mode::local, records});
     owned->push_back(made.address());
     return made;
   };
@@ -195,15 +201,15 @@ auto timer_maker(const broker_config& config, const std::shared_ptr<const store_
     const local_queue waiting{{std::string{timer_topic}}, {0}};
     const local_queue marks{{std::string{timer_marks_topic}}, {0}};
     auto made = spawn_timer(
-      in, {broker, clock, [view] { return view->deletions(); },
-           [=](queue_offset from, const auto& visit) { return view->codes(waiting, from, visit); },
-           [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
-           view->newest_time(), bytes_max, [=](wall_time_ms due) { counters->next_timer = due; },
-           [=](log_position position) { return view->end_before(waiting, position); },
-           mode == delivery_mode::moving,
-           [=](auto offsets, const auto& visit) {
-             return view->read_properties(waiting, offsets, visit);
-           }});
+      in,
+      {broker, clock, [view] { return view->deletions(); },
+       [=](queue_offset from, const auto& visit) { return view->codes(waiting, from, visit); },
+       [=] { return view->max(waiting); }, [=] { return view->max(marks); }, view->max(waiting),
+       view->newest_time(), bytes_max, [=](wall_time_ms due) { counters->next_timer = due; },
+       [=](log_position position) { return view->end_before(waiting, position); },
+       mode == delivery_mode::moving,
+       [=](auto offsets, const auto& visit) { return view->read_records(waiting, offsets, visit); },
+       [=] { return view->shown_max(waiting); }});
     owned->push_back(made.address());
     return made;
   };

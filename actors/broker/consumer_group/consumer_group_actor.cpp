@@ -15,6 +15,7 @@
 #include "actors/broker/consumer_group/group_lite_actor.hpp"
 #include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/consumer_group/group_publication_actor.hpp"
 #include "actors/broker/consumer_group/group_resets_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
@@ -406,7 +407,9 @@ inbox::behavior_type consumer_group_actor(pointer self, const consumer_group_set
   self->delayed_send(self, scan, expire_silent{});
   const subscription_guard guard{self};
   const member_lister lister{self->state};
-  return join_behaviors<inbox>(group_behavior(self, scan), guard.behavior(), lister.behavior());
+  const progress_reporter reporter{self};
+  return join_behaviors<inbox>(group_behavior(self, scan), guard.behavior(), lister.behavior(),
+                               reporter.behavior());
 }
 
 } // namespace

@@ -93,6 +93,12 @@ public:
   bool was_received(queue_offset offset) const {
     return contains(offset) && open_.at(offset).count > 0;
   }
+  /// Its consumer has reported a failure or asked for more time. A proxy's renewal is neither.
+  bool was_returned(queue_offset offset) const {
+    const auto one = open_.find(offset);
+    return one != open_.end() && one->second.has_failed && one->second.attempts.cached_by == 0
+           && one->second.holder == 0;
+  }
   /// By message group, and then by offset.
   const std::set<std::pair<std::uint32_t, queue_offset>>& orders() const { return orders_; }
   /// The last unfinished message of this message group before `offset`.

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/broker/consumer_group/group_pops_actor.hpp"
 #include "actors/broker/consumer_group/pop_steps_actor.hpp"
 #include "actors/broker/consumer_group/unfinished_pops.hpp"
 #include "actors/rules/lite_rules.hpp"
+#include "actors/support/behavior_actor.hpp"
 #include "messages/names.hpp"
 
 namespace cafmq::consumers {
@@ -51,28 +53,51 @@ group_description description_without_queues(pointer self) {
 }
 
 /// Whether the queue is open for pops, or only has their saved progress.
+std::vector<pop_progress> pop_progress_in(const popped_state& pops,
+                                          const consumer_group_parts& parts,
+                                          const local_queue& queue, popped_queue::time_point now) {
+  std::vector<pop_progress> saved;
+  const auto open = pops.queues.find(queue);
+  if (open == pops.queues.end()) {
+    for (const auto& one : parts.popped)
+      if (one.queue.id == queue.id && stored_queue_of(one.queue) == queue) saved.push_back(one);
+  } else if (const auto* whole = open->second.whole()) {
+    auto& progress = saved.emplace_back(whole->progress(queue, now, parts.clock()));
+    progress.unsaved_epoch = open->second.unsaved.epoch_for(progress.next, 0);
+  } else {
+    std::get<lite_queue>(open->second.kind).save(saved, now, parts.clock());
+  }
+  return saved;
+}
+
+const std::set<queue_offset>& finished_early_in(popped_state& pops, const local_queue& queue) {
+  static const std::set<queue_offset> none;
+  if (const auto open = pops.queues.find(queue); open != pops.queues.end()) {
+    auto* whole = std::get_if<popped_queue>(&open->second.kind);
+    return whole == nullptr ? none : whole->finished_early();
+  }
+  const auto closed = pops.finished_early.find(queue);
+  return closed == pops.finished_early.end() ? none : closed->second;
+}
+
 std::optional<unfinished_pops> pops_left_in(pointer self, const local_queue& queue) {
   auto& state = self->state;
-  const auto now = self->clock().now();
-  const auto wall = state.parts.clock();
-  std::vector<pop_progress> saved;
   const auto open = state.pops.queues.find(queue);
-  if (open == state.pops.queues.end()) {
-    for (const auto& one : state.parts.popped)
-      if (one.queue.id == queue.id && stored_queue_of(one.queue) == queue) saved.push_back(one);
-    const auto& early = state.pops.finished_early;
-    return unfinished_pops_in(std::move(saved), state.machine.offsets().find(queue).offset,
-                              early.contains(queue) ? early.at(queue) : std::set<queue_offset>{},
-                              wall);
-  }
-  if (const auto* lite = open->second.lite()) {
-    lite->save(saved, now, wall);
-    return unfinished_pops_in(std::move(saved), lite->committed(), {}, wall);
-  }
-  auto& whole = std::get<popped_queue>(open->second.kind);
-  auto& progress = saved.emplace_back(whole.progress(queue, now, wall));
-  progress.unsaved_epoch = open->second.unsaved.epoch_for(progress.next, 0);
-  return unfinished_pops_in(std::move(saved), whole.committed(), whole.finished_early(), wall);
+  const auto committed = open == state.pops.queues.end()
+                           ? state.machine.offsets().find(queue).offset
+                           : open->second.content().committed();
+  return unfinished_pops_in(pop_progress_in(state.pops, state.parts, queue, self->clock().now()),
+                            committed, finished_early_in(state.pops, queue), state.parts.clock());
+}
+
+std::optional<open_message> open_message_in(const std::vector<pop_progress>& saved,
+                                            queue_offset offset) {
+  for (const auto& progress : saved)
+    for (const auto* some : {&progress.open, &progress.ahead.open})
+      if (const auto found = std::ranges::find(*some, offset, &open_message::offset);
+          found != some->end())
+        return *found;
+  return std::nullopt;
 }
 
 published_queue publish_queue(pointer self, const local_queue& queue) {
@@ -153,6 +178,49 @@ std::shared_ptr<const published_group> publication_of(pointer self) {
   group.dropped_topics = dropped_topics_of(state, group);
   if (is_at_rest(state, group)) group.validity = state.progress.validity();
   return std::make_shared<const published_group>(std::move(group));
+}
+
+progress_reporter::requests::behavior_type progress_reporter::behavior() const {
+  return checked_behavior<requests>(
+    [*this](const get_message_progress& request) { return progress_of(request); });
+}
+
+message_progress progress_reporter::progress_of(const get_message_progress& request) const {
+  commit_pops(group_);
+  auto& state = group_->state;
+  const auto& queue = request.message.queue;
+  const auto offset = request.message.offset;
+  const auto published = publish_queue(group_, queue);
+  message_progress result{.has_offset = published.committed != no_offset || published.pops};
+  const auto with = [&](delivery_stage stage) {
+    result.stage = stage;
+    return result;
+  };
+  if (offset < published.committed) return with(delivery_stage::finished);
+  if (!published.pops) {
+    const bool is_pulled = offset < published.given;
+    const auto finished = state.pops.finished.find(queue); // before its members began to pull
+    if (finished != state.pops.finished.end()
+        && !finished->second->is_unfinished(offset, request.properties))
+      return with(delivery_stage::finished);
+    return with(is_pulled ? delivery_stage::held : delivery_stage::unread);
+  }
+  if (const auto one = open_message_in(
+        pop_progress_in(state.pops, state.parts, queue, group_->clock().now()), offset)) {
+    if (one->deliveries == 0) return result;
+    const auto open = state.pops.queues.find(queue);
+    const bool is_hidden = one->visible_at > state.parts.clock();
+    result.deliveries = one->deliveries;
+    result.visible_at = is_hidden ? one->visible_at : 0;
+    const bool was_returned =
+      open != state.pops.queues.end() && open->second.content().table().was_returned(offset);
+    return with(is_hidden && !was_returned ? delivery_stage::held : delivery_stage::returned);
+  }
+  const auto& pops = *published.pops;
+  const bool is_finished = offset < pops.next
+                             ? !pops.was_passed || !(*pops.was_passed)(offset, request.properties)
+                             : finished_early_in(state.pops, queue).contains(offset);
+  return with(is_finished ? delivery_stage::finished : delivery_stage::unread);
 }
 
 queue_offset first_retained_in(pointer self, const local_queue& queue) {

@@ -250,7 +250,8 @@ inbox::behavior_type broker_actor(pointer self, broker_config config, broker_par
     message_behavior(self), groups.consumers().behavior(), cluster_behavior(self),
     groups.producers().behavior(), control_behavior(self), broker.clients->behavior(),
     groups.catalog().behavior(), groups.reports().behavior(), broker.topics->behavior(),
-    broker.registration->behavior(), broker.registration->watches().behavior());
+    broker.registration->behavior(), broker.registration->watches().behavior(),
+    groups.dead_letters().behavior(), groups.progress().behavior());
 }
 
 } // namespace

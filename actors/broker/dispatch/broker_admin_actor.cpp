@@ -194,8 +194,10 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
     }
     ask_keeper(self, [=](replication_status replication) mutable {
       result.replication = std::move(replication);
-      count_delayed(self, [=](std::int64_t messages) mutable {
-        result.delayed = messages;
+      count_delayed(self, {true}, [=](const delayed_count& delayed) mutable {
+        result.delayed = delayed.messages;
+        result.scheduled = delayed.scheduled;
+        result.scheduled_retries = delayed.retries;
         count_transactions(self, [=](std::int64_t open) mutable {
           result.transactions = open;
           promise.deliver(std::move(result));

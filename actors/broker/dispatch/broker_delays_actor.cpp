@@ -66,14 +66,16 @@ bool bury_delays(pointer self, const caf::actor_addr& who) {
   return false;
 }
 
-void count_delayed(pointer self, std::function<void(std::int64_t)> then) {
+void count_delayed(pointer self, get_delayed_count request,
+                   std::function<void(const delayed_count&)> then) {
   struct sum {
-    std::int64_t messages = 0;
+    delayed_count total;
     std::size_t open = 1; // this function's own share
-    std::function<void(std::int64_t)> then;
-    void add(std::int64_t more) {
-      messages += more;
-      if (--open == 0) then(messages);
+    std::function<void(const delayed_count&)> then;
+    void add(const delayed_count& more) {
+      total = {total.messages + more.messages, total.scheduled + more.scheduled,
+               total.retries + more.retries};
+      if (--open == 0) then(total);
     }
   };
   auto all = std::make_shared<sum>();
@@ -81,11 +83,11 @@ void count_delayed(pointer self, std::function<void(std::int64_t)> then) {
   for (const auto& one : self->state.delays->deliverers) {
     if (!one) continue;
     ++all->open;
-    self->request(one, caf::infinite, get_delayed_count{})
-      .then([=](const delayed_count& count) { all->add(count.messages); },
-            [=](const caf::error&) { all->add(0); }); // it died
+    self->request(one, caf::infinite, request)
+      .then([=](const delayed_count& count) { all->add(count); },
+            [=](const caf::error&) { all->add({}); }); // it died
   }
-  all->add(0);
+  all->add({});
 }
 
 void tell_used(pointer self, std::int32_t level) {

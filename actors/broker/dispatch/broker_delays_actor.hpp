@@ -31,7 +31,8 @@ void end_delays(pointer self);
 bool bury_delays(pointer self, const caf::actor_addr& who);
 
 /// `then` gets how many messages wait for their time.
-void count_delayed(pointer self, std::function<void(std::int64_t)> then);
+void count_delayed(pointer self, get_delayed_count request,
+                   std::function<void(const delayed_count&)> then);
 
 /// Before a message is put there to wait: whoever delivers this level has to begin.
 void tell_used(pointer self, std::int32_t level);

@@ -164,8 +164,9 @@ caf::result<send_receipt> adopt_from_drained(pointer self, adopt_messages& moved
 
 caf::result<delayed_count> count_owed(pointer self) {
   auto promise = self->make_response_promise<delayed_count>();
-  count_delayed(self, [=](std::int64_t delayed) {
-    count_transactions(self, [delayed, answer = promise](std::int64_t open) mutable {
+  count_delayed(self, {}, [=](const delayed_count& count) {
+    count_transactions(self, [delayed = count.messages,
+                              answer = promise](std::int64_t open) mutable {
       if (delayed + open > 0)
         log::warn("broker-stops-owing", "the broker stops with ", delayed, " delayed messages and ",
                   open, " open transactions; they wait until it is back");

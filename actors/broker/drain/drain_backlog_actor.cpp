@@ -4,6 +4,7 @@
 
 #include "actors/broker/drain/drain_state_actor.hpp"
 #include "actors/broker/drain/light_backlog.hpp"
+#include "actors/rules/dead_letter_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/support/countdown.hpp"
 #include "messages/admin/topic_stats.hpp"
@@ -24,12 +25,17 @@ struct group_queue_to_move {
 };
 
 /// Each goes alone, so that the target finds it again if the round is repeated.
-void send_records(pointer self, const pulled_messages& found, const step& then) {
+void send_records(pointer self, const pulled_messages& found, const dead_letter_queues& known,
+                  const step& then) {
   const countdown open{static_cast<std::size_t>(found.count), [=](const caf::error& why) {
                          if (why) return end_round(self, sentence(why));
                          then();
                        }};
   for_each_record(found.records.span(), [&](const record_view& record) {
+    const auto queue = std::ranges::find(known.queues, record.queue, &dead_letter_queue::queue);
+    if (queue != known.queues.end()
+        && state_in(*queue, record.offset) != dead_letter_state::waiting)
+      return open.finish();
     adopt_messages one;
     one.batch.producer_group.value = tools_group;
     one.batch.topic.value = record.topic;
@@ -42,10 +48,13 @@ void send_records(pointer self, const pulled_messages& found, const step& then) 
 void move_from(pointer self, const group_queue_to_move& one, queue_offset from, const step& then) {
   ask(self, self->state.host, pull_of(one.queue, from), [=](const pulled_messages& found) {
     if (found.next <= from) return then();
-    send_records(self, found, [=, next = found.next] {
+    const step commit = [=, next = found.next] {
       ask(self, self->state.host, commit_offsets{one.group, {"drain"}, {{one.queue, next}}},
           [=](const offsets_committed&) { move_from(self, one, next, then); });
-    });
+    };
+    if (!is_dead_letter_topic(one.queue.topic)) return send_records(self, found, {}, commit);
+    ask(self, self->state.host, get_dead_letters{one.group},
+        [=](const dead_letter_queues& known) { send_records(self, found, known, commit); });
   });
 }
 

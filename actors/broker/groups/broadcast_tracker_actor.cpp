@@ -72,6 +72,8 @@ void broadcast_tracker::note_pull(local_pull& pull) {
   const auto from = pull.from <= broker_.stored_end(queue) ? pull.from : queue_offset{};
   auto& position = member->position;
   position.pulled[queue] = from;
+  auto& first = position.first_pulled.try_emplace(queue, from).first->second;
+  first = std::min(first, from);
   position.has_pulled = true;
   if (const auto consumed = position.consumed.find(queue); consumed != position.consumed.end())
     consumed->second = std::min(consumed->second, from); // it may have gone back
@@ -95,6 +97,40 @@ void broadcast_tracker::ask(const group_name& group, broadcaster& member) {
   member.asked = broker_.now();
   if (const auto to = caf::actor_cast<group_member_handle>(member.process))
     broker_.send(to, commit_wanted{group, {broker_.config().broker_name}});
+}
+
+void broadcast_tracker::ask_members(const group_name& group) {
+  if (const auto known = members_.find(group); known != members_.end())
+    for (auto& [client, member] : known->second)
+      ask(group, member);
+}
+
+/// A member that began behind the message may have consumed it in an earlier run, or skipped it.
+broadcast_counts broadcast_tracker::counts_of(const group_name& group,
+                                              const broadcast_members& known,
+                                              const std::vector<client_id>& running,
+                                              const queue_position& message) {
+  const auto is_past = [&](const std::map<local_queue, queue_offset>& offsets) {
+    const auto found = offsets.find(message.queue);
+    return found != offsets.end() && found->second > message.offset;
+  };
+  broadcast_counts counts;
+  for (const auto& [client, topics] : known.topics) {
+    if (!topics.contains(message.queue.topic)) continue;
+    ++counts.members;
+    const auto* member = find(group, client);
+    if (member == nullptr) continue;
+    const auto& at = member->position;
+    if (!at.first_pulled.contains(message.queue) || is_past(at.first_pulled)) continue;
+    const bool reports = std::ranges::binary_search(running, client) && !at.has_only_pulls;
+    if (is_past(at.consumed))
+      ++counts.consumed;
+    else if (reports && is_past(at.pulled))
+      ++counts.in_flight;
+    else if (reports)
+      ++counts.waiting;
+  }
+  return counts;
 }
 
 bool broadcast_tracker::take_report(const commit_offsets& report) {
@@ -149,8 +185,9 @@ void broadcast_tracker::forget_positions(const group_name& group, const topic_na
   const auto found = members_.find(group);
   if (found == members_.end()) return;
   for (auto& [client, member] : found->second)
-    for (auto* known : {&member.position.pulled, &member.position.consumed,
-                        &member.position.pulled_last_round, &member.position.pulled_earlier})
+    for (auto* known :
+         {&member.position.pulled, &member.position.consumed, &member.position.first_pulled,
+          &member.position.pulled_last_round, &member.position.pulled_earlier})
       std::erase_if(*known, [&](const auto& one) { return one.first.topic == topic; });
 }
 

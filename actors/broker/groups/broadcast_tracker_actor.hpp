@@ -11,6 +11,7 @@
 #include "actors/broker/context/broker_context_actor.hpp"
 #include "actors/broker/protocol/lag_messages.hpp"
 #include "actors/broker/shared/broadcast_members.hpp"
+#include "messages/admin/message_progress.hpp"
 #include "messages/groups.hpp"
 
 namespace cafmq {
@@ -41,6 +42,12 @@ public:
   /// the next request.
   caf::result<group_description> describe(const lag_monitor_handle& monitor,
                                           const describe_group& request);
+
+  /// All members report their positions soon.
+  void ask_members(const group_name& group);
+  /// By the last reports. `running` is sorted.
+  broadcast_counts counts_of(const group_name& group, const broadcast_members& known,
+                             const std::vector<client_id>& running, const queue_position& message);
 
   /// Call it regularly. Now and then it logs how far the slowest members are, so that what they
   /// have consumed can expire, and asks the members for the next time.

@@ -5,7 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "actors/broker/groups/dead_letter_registry_actor.hpp"
 #include "actors/broker/groups/group_reports_actor.hpp"
+#include "actors/broker/groups/progress_lookup_actor.hpp"
 
 namespace cafmq {
 
@@ -18,13 +20,16 @@ public:
         catalog_(broker, listing_worker, ports_, listener(), std::move(stored)),
         broadcasts_(broker), consumers_(broker, ports_, catalog_, broadcasts_, listener()),
         producers_(broker, ports_, consumers_, listener()),
-        reports_(broker, ports_, consumers_, producers_, broadcasts_) {}
+        reports_(broker, ports_, consumers_, producers_, broadcasts_),
+        dead_letters_(broker, catalog_), progress_(broker, broadcasts_) {}
 
   group_catalog& catalog() { return catalog_; }
   broadcast_tracker& broadcasts() { return broadcasts_; }
   consumer_groups& consumers() { return consumers_; }
   producer_groups& producers() { return producers_; }
   group_reports& reports() { return reports_; }
+  dead_letter_registry& dead_letters() { return dead_letters_; }
+  progress_lookup& progress() { return progress_; }
 
   /// Ends all groups. `then`: their last offsets and owners are at the metadata store.
   void close(const caf::error& why, const std::function<void()>& then) {
@@ -58,6 +63,8 @@ private:
   consumer_groups consumers_;
   producer_groups producers_;
   group_reports reports_;
+  dead_letter_registry dead_letters_;
+  progress_lookup progress_;
 };
 
 } // namespace cafmq

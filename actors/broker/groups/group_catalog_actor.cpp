@@ -187,7 +187,8 @@ caf::result<group_updated> group_catalog::adopt(const adopt_group& moved) {
   return change(replacement_of(moved.group, {}, moved.settings));
 }
 
-void group_catalog::store_observed(const group_name& group, const observed_consumers& observed) {
+void group_catalog::store_observed(const group_name& group, const observed_consumers& observed,
+                                   const confirmation& saved) {
   assert(on_disk_.contains(group));
   auto changed = *find(group);
   const auto before = changed;
@@ -199,10 +200,14 @@ void group_catalog::store_observed(const group_name& group, const observed_consu
   }
   if (!broker_.check_role(service::writing))
     broker_.request(broker_.metadata_store(), set_group{group, *newest})
-      .then([](const metadata_saved&) {},
-            [=](const caf::error& why) {
-              log::error("group-not-saved", "group ", group, " was not written: ", sentence(why));
-            });
+      .then(
+        [=](const metadata_saved&) {
+          if (saved) saved({});
+        },
+        [=](const caf::error& why) {
+          log::error("group-not-saved", "group ", group, " was not written: ", sentence(why));
+          if (saved) saved(why);
+        });
   note_changes({{group, before}});
 }
 

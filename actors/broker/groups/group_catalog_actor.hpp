@@ -10,6 +10,7 @@
 #include "actors/broker/groups/send_back_table.hpp"
 #include "messages/admin/group_changes.hpp"
 #include "messages/adoption.hpp"
+#include "messages/codec/metadata_records.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/local_group_update.hpp"
 #include "messages/operations.hpp"
@@ -52,8 +53,9 @@ public:
   void remember(const group_name& group);
   /// The metadata store has dropped the group. False if it was unknown.
   bool remove(const group_name& group, bool keeps_offsets);
-  /// It applies at once, also where it cannot be stored.
-  void store_observed(const group_name& group, const observed_consumers& observed);
+  /// It applies at once, also where it cannot be stored. Only a master calls `saved`.
+  void store_observed(const group_name& group, const observed_consumers& observed,
+                      const confirmation& saved = {});
 
   /// A slave: these are the master's groups, on disk here.
   void learn(std::map<group_name, group_settings> groups);

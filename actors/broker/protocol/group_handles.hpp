@@ -19,7 +19,8 @@ using consumer_group_handle = typed_handle<
   struct popped_lite(struct local_lite_pop), struct unfinished_messages(struct get_unfinished),
   void(struct prepare_lane), void(struct read_policy_changed),
   struct pull_selection(struct select_for_pull), void(struct pull_stopped),
-  void(struct inherit_subscriptions), void(struct expire_subscriptions)>;
+  void(struct inherit_subscriptions), void(struct expire_subscriptions),
+  struct message_progress(struct get_message_progress)>;
 
 /// A producer group on a broker: who lives.
 using producer_group_handle = typed_handle<

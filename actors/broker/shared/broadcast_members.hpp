@@ -83,6 +83,7 @@ cut_changes changes_after_join(const broadcast_members& known, const save_broadc
 struct broadcast_position {
   std::map<local_queue, queue_offset> pulled{};
   std::map<local_queue, queue_offset> consumed{};
+  std::map<local_queue, queue_offset> first_pulled{}; ///< the lowest offset of a pull
   bool has_only_pulls = false; ///< its client does not report what it has consumed
   /// Such a client loses its buffer if it stops, so for retention a pull counts only when the
   /// member has gone on pulling for a round.

@@ -225,9 +225,9 @@ queue_offset store_view::codes(const local_queue& queue, queue_offset from,
   return read ? std::max(from, end) : from;
 }
 
-std::size_t store_view::read_properties(const local_queue& queue,
-                                        std::span<const queue_offset> offsets,
-                                        const std::function<void(std::string_view)>& visit) const {
+std::size_t store_view::read_records(const local_queue& queue,
+                                     std::span<const queue_offset> offsets,
+                                     const std::function<void(const record_view&)>& visit) const {
   if (offsets.empty()) return 0;
   const auto end = shown_max(queue);
   std::size_t count = 0;
@@ -240,7 +240,7 @@ std::size_t store_view::read_properties(const local_queue& queue,
     if (checked.kind != record_kind::valid || record.position != unit.position
         || record.offset != offset || record.queue != queue.id || record.topic != queue.topic.value)
       return false;
-    visit(record.properties);
+    visit(record);
     return ++count < offsets.size();
   };
   static_cast<void>(for_each_unit(*contents_, queue, offsets.front(), take));

@@ -20,6 +20,8 @@
 
 namespace cafmq {
 
+struct record_view;
+
 struct found_messages;
 struct query_messages;
 struct topic_usage;
@@ -93,10 +95,10 @@ public:
   /// offset to continue from: the end, unless the disk does not answer.
   queue_offset codes(const local_queue& queue, queue_offset from,
                      const std::function<void(queue_offset, std::int64_t)>& visit) const;
-  /// Calls `visit` with the properties of the records at these ascending offsets, and returns how
+  /// Calls `visit` with the records at these ascending offsets, and returns how
   /// often. It stops before one that is unconfirmed, corrupt or expired. May wait for the disk.
-  std::size_t read_properties(const local_queue& queue, std::span<const queue_offset> offsets,
-                              const std::function<void(std::string_view)>& visit) const;
+  std::size_t read_records(const local_queue& queue, std::span<const queue_offset> offsets,
+                           const std::function<void(const record_view&)>& visit) const;
   /// May wait for the disk.
   selected_offsets scan_selection(const selection_scan& scan) const;
   /// Topics that were deleted, while the log still has messages of them.

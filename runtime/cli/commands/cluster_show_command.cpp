@@ -43,7 +43,7 @@ std::string table_of(const cluster_report& report) {
     if (status)
       row.insert(row.end(), {status->version, grouped(status->topics), grouped(status->queues),
                              grouped(status->groups), grouped(status->messages_in.total),
-                             grouped(status->messages_out.total), grouped(status->delayed),
+                             grouped(status->messages_out.total), grouped(status->scheduled),
                              grouped(status->transactions),
                              readable_bytes(status->store.log_max - status->store.log_min)});
     row.resize(columns - 1);

@@ -27,10 +27,13 @@ namespace cafmq::delaying {
 struct look_at_level {
   std::size_t level = 0; ///< from 0 on
 };
+/// Likewise: the counters have more to read.
+struct count_more_delays {};
 
 } // namespace cafmq::delaying
 
 CAFMQ_LOCAL_MESSAGE(cafmq::delaying::look_at_level)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::count_more_delays)
 
 namespace cafmq {
 
@@ -56,6 +59,7 @@ struct level_state {
   /// A former master may have delivered the messages before this. 0: they were searched for.
   queue_offset inherited_end{};
   bool is_searching = false;
+  scheduled_counter counter{};
 };
 
 struct delay_state {
@@ -277,13 +281,27 @@ void begin(pointer self) {
       });
 }
 
-delayed_count count_waiting(const delay_state& state) {
+delayed_count count_waiting(pointer self, const get_delayed_count& request) {
+  auto& state = self->state;
   delayed_count result;
+  bool has_backlog = false;
   for (std::int32_t level = 0; level < state.level_count; ++level) {
     const auto index = static_cast<std::size_t>(level);
-    const auto done = index < state.levels.size() ? state.levels[index].delivered.value : 0;
-    result.messages += std::max<std::int64_t>(state.parts.end(level).value - done, 0);
+    auto* one = index < state.levels.size() ? &state.levels[index] : nullptr;
+    const auto done = one != nullptr ? one->delivered : queue_offset{};
+    const auto unfinished = std::max<std::int64_t>(state.parts.end(level) - done, 0);
+    delayed_count own{unfinished, unfinished};
+    if (one != nullptr) one->counter.finish_before(done);
+    if (one != nullptr && request.is_detailed && unfinished > 0) {
+      auto queue = state.parts.records(level);
+      queue.first_open = [done](queue_offset from) { return std::max(from, done); };
+      own = one->counter.count(queue, unfinished);
+      has_backlog |= one->counter.has_backlog();
+    }
+    result = {result.messages + own.messages, result.scheduled + own.scheduled,
+              result.retries + own.retries};
   }
+  if (has_backlog) self->send(self, count_more_delays{});
   return result;
 }
 
@@ -336,7 +354,8 @@ caf::behavior delay_actor(pointer self, const delay_parts& parts) {
     },
     [=](const search_scheduled& request) { return search_levels(self, request); },
     [=](finish_deliveries) { return finish_levels(self); },
-    [=](get_delayed_count) { return count_waiting(self->state); },
+    [=](const get_delayed_count& request) { return count_waiting(self, request); },
+    [=](count_more_delays) { count_waiting(self, {true}); },
     [=](const refused_delivery& one) {
       deliver_again(self, self->state.parts.broker, one, self->state.parts.deletions());
     },

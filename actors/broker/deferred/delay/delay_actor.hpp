@@ -3,6 +3,7 @@
 #include <caf/actor.hpp>
 #include <functional>
 
+#include "actors/broker/deferred/delay/scheduled_counter.hpp"
 #include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/broker/protocol/metadata_store_handle.hpp"
 #include "actors/support/ports.hpp"
@@ -26,6 +27,8 @@ struct delay_parts {
   bool moves = false;                                  ///< `delivery_mode::moving`
   std::function<log_position()> log_begin = [] { return log_position{}; };
   bool is_drained = false; ///< now or ever before
+  /// Of a level, without `first_open`.
+  std::function<scheduled_counter::source(std::int32_t level)> records{};
 };
 
 /// Starts the actor that brings delayed messages to their queues when they are due. It lives while

@@ -26,12 +26,14 @@ struct look_at_timers {
 };
 struct watch_timers {};
 struct read_due_again {};
+struct count_more_timers {};
 
 } // namespace cafmq::delaying
 
 CAFMQ_LOCAL_MESSAGE(cafmq::delaying::look_at_timers)
 CAFMQ_LOCAL_MESSAGE(cafmq::delaying::watch_timers)
 CAFMQ_LOCAL_MESSAGE(cafmq::delaying::read_due_again)
+CAFMQ_LOCAL_MESSAGE(cafmq::delaying::count_more_timers)
 
 namespace cafmq {
 
@@ -69,6 +71,7 @@ struct timer_state {
   std::optional<caf::response_promise> finished;
   /// They wait until all recalls are known.
   std::vector<std::pair<search_scheduled, caf::response_promise>> searches;
+  scheduled_counter counter;
 };
 
 using timer_pointer = caf::stateful_actor<timer_state>*;
@@ -179,10 +182,11 @@ bool read_unread_backlog(timer_pointer self) {
   constexpr std::size_t backlog_min = 16, step_max = 16'384;
   auto& index = *self->state.index;
   const auto offsets = index.unread(step_max);
-  const auto learn = [&](std::string_view properties) {
-    index.learn(timer_code(properties), recall_name(properties));
+  const auto learn = [&](const record_view& record) {
+    index.learn(timer_code(record.properties), recall_name(record.properties));
+    if (index.is_finished(record.offset)) self->state.counter.finish(record.offset);
   };
-  return offsets.size() >= backlog_min && self->state.parts.properties(offsets, learn) > 0;
+  return offsets.size() >= backlog_min && self->state.parts.read_records(offsets, learn) > 0;
 }
 
 /// Some units do not say when their message is due.
@@ -201,6 +205,7 @@ void read_unread(timer_pointer self, queue_offset offset) {
       name = recall_name(record.properties);
     });
     state.index->learn(code, name);
+    if (state.index->is_finished(offset)) state.counter.finish(offset);
     look(self);
   });
 }
@@ -235,6 +240,8 @@ std::chrono::milliseconds write_mark(timer_pointer self) {
 void end_round(timer_pointer self) {
   auto& state = self->state;
   state.index->finish();
+  for (const auto& one : state.due)
+    state.counter.finish(one.offset);
   state.is_busy = false;
   state.wants_mark = true;
   if (state.parts.moves) state.next_mark = {}; // a drained broker may be stopped at once
@@ -370,6 +377,23 @@ caf::response_promise take_search(timer_pointer self, const search_scheduled& re
   return promise;
 }
 
+delayed_count count_timers(timer_pointer self, const get_delayed_count& request) {
+  auto& state = self->state;
+  const auto end = state.parts.end().value;
+  if (!state.index) return {end, end};
+  const auto& index = *state.index;
+  const auto unfinished = index.size() + end - index.next().value;
+  if (!request.is_detailed) return {unfinished, unfinished};
+  const auto first_open = [&](queue_offset from) {
+    return from < index.next() ? index.first_open(from) : from;
+  };
+  const auto result = state.counter.count(
+    {state.parts.readable_end(), state.parts.deletions(), first_open, state.parts.read_records},
+    unfinished);
+  if (state.counter.has_backlog()) self->send(self, count_more_timers{});
+  return result;
+}
+
 caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
   make_safe(self);
   self->state.parts = parts;
@@ -398,12 +422,8 @@ caf::behavior timer_actor(timer_pointer self, const timer_parts& parts) {
       if (first.level == timer_level) use(self);
     },
     [=](finish_deliveries) { return finish_timers(self); },
-    [=](get_delayed_count) {
-      const auto& state = self->state;
-      const auto end = state.parts.end().value;
-      return delayed_count{state.index ? state.index->size() + end - state.index->next().value
-                                       : end};
-    },
+    [=](const get_delayed_count& request) { return count_timers(self, request); },
+    [=](count_more_timers) { count_timers(self, {true}); },
     [=](const search_scheduled& request) { return take_search(self, request); },
     [=](count_timer one) -> caf::result<delayed_count> {
       const auto& index = self->state.index;

@@ -3,9 +3,8 @@
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <functional>
-#include <span>
-#include <string_view>
 
+#include "actors/broker/deferred/delay/scheduled_counter.hpp"
 #include "actors/broker/protocol/local_broker_handle.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/codec/metadata_json.hpp"
@@ -32,10 +31,9 @@ struct timer_parts {
   std::function<void(wall_time_ms)> report_due;
   /// As `store_view::end_before`, for the waiting messages.
   std::function<queue_offset(log_position)> end_before;
-  bool moves = false; ///< `delivery_mode::moving`
-  /// As `store_view::read_properties`, for the waiting messages.
-  using property_visitor = std::function<void(std::string_view)>;
-  std::function<std::size_t(std::span<const queue_offset>, const property_visitor&)> properties;
+  bool moves = false;                            ///< `delivery_mode::moving`
+  scheduled_counter::record_reader read_records; ///< of the waiting messages
+  std::function<queue_offset()> readable_end;    ///< `end`, without those that wait for replicas
 };
 
 /// Starts the actor that brings messages to their queues which have a delivery time of their own.

@@ -286,7 +286,8 @@ caf::result<open_transactions> list(pointer self, const list_transactions& reque
   learn_open(self, true, [=]() mutable {
     const auto& table = self->state.table;
     promise.deliver(open_transactions{
-      table.open_count(), table.known(static_cast<std::size_t>(std::max(request.count_max, 0)))});
+      table.open_count(),
+      table.known(static_cast<std::size_t>(std::max(request.count_max, 0)), request.from)});
   });
   return answered;
 }

@@ -249,12 +249,11 @@ wall_time_ms transaction_table::opened_at(const open_transaction& held) const {
   return known == known_.end() ? held.since : known->second.opened_at;
 }
 
-std::vector<open_transaction> transaction_table::known(std::size_t count_max) const {
+std::vector<open_transaction> transaction_table::known(std::size_t count_max,
+                                                       queue_offset from) const {
   std::vector<open_transaction> found;
-  for (const auto& [first, half] : known_) {
-    if (found.size() == count_max) break;
-    found.push_back(half.facts);
-  }
+  for (auto one = known_.lower_bound(from); one != known_.end() && found.size() < count_max; ++one)
+    found.push_back(one->second.facts);
   return found;
 }
 

@@ -91,7 +91,7 @@ public:
     return !known_.empty() && known_.begin()->first < end;
   }
   /// Those of which something is known, the oldest first.
-  std::vector<open_transaction> known(std::size_t count_max) const;
+  std::vector<open_transaction> known(std::size_t count_max, queue_offset from = {}) const;
 
   // -- notes ------------------------------------------------------------------------------------
 

@@ -171,6 +171,13 @@ row row_of(update_topic x) {
 }
 row row_of(const delete_topic&) { return native(delete_topic{wages}, {on_topic(may_delete)}); }
 row row_of(const get_group_config&) { return native(get_group_config{pay}, {on_group(may_get)}); }
+row row_of(const get_dead_letters&) { return native(get_dead_letters{pay}, {on_group(may_get)}); }
+row row_of(const settle_dead_letters&) {
+  return native(settle_dead_letters{pay, {}}, {on_group(may_subscribe)});
+}
+row row_of(const get_message_progress&) {
+  return native(get_message_progress{pay, {first_queue, {}}}, {on_group(may_get)});
+}
 row row_of(const describe_lanes&) { return native(describe_lanes{pay}, {on_group(may_get)}); }
 row row_of(const describe_group&) { return native(describe_group{pay}, {on_group(may_get)}); }
 row row_of(const update_group&) { return native(update_group{pay, 3}, {on_group(may_update)}); }

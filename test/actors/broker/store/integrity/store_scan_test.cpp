@@ -325,12 +325,12 @@ TEST_CASE_FIXTURE(retention_stage,
   CHECK(costs[1] <= costs[0] + 5);
 }
 
-TEST_CASE_FIXTURE(scanned_store, "store_view: properties are read up to a corrupt record") {
+TEST_CASE_FIXTURE(scanned_store, "store_view: records are read up to a corrupt record") {
   open_flipped("commitlog/00000000000000000000", receipts[3].first_position.value + 90, 1);
   const auto read_at = [&](const std::vector<queue_offset>& offsets) {
     std::size_t next = 0;
-    return store->view()->read_properties({{"orders"}, {0}}, offsets, [&](std::string_view text) {
-      CHECK(text.find("key-body " + std::to_string(offsets[next++].value))
+    return store->view()->read_records({{"orders"}, {0}}, offsets, [&](const record_view& one) {
+      CHECK(one.properties.find("key-body " + std::to_string(offsets[next++].value))
             != std::string_view::npos);
     });
   };
