@@ -254,6 +254,25 @@ std::string policies_body(const std::string& name, const access_user& user) {
   return body_text(policies_data(name, user));
 }
 
+std::string single_policy_body(const access_entry& entry) {
+  access_user user;
+  user.entries.push_back(entry);
+  auto data = policies_data({}, user);
+  data.erase("subject");
+  return body_text(data);
+}
+
+caf::expected<access_user> read_listed_user(std::string_view user, std::string_view policies) {
+  access_user result{"-"}; // a user needs some password
+  if (auto refused = read_user(user, result)) return refused;
+  result.secret.clear();
+  const auto data = read_object(policies);
+  if (!data) return data.error();
+  if (list_at(*data, "policies").empty()) return result;
+  if (auto refused = take_policies(*data, false, result)) return refused;
+  return result;
+}
+
 std::string all_policies_body(const access_list& rules, std::string_view name,
                               std::string_view resource) {
   auto result = json::array();

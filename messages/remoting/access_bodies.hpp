@@ -32,6 +32,10 @@ caf::error delete_policies(std::string_view resource, std::string_view type, acc
 /// For people: "allow Pub,Sub on Topic:orders from 10.0.0.0/8".
 std::string policy_text(const access_entry& entry);
 std::string policies_body(const std::string& name, const access_user& user);
+/// The body of a request that sets this policy.
+std::string single_policy_body(const access_entry& entry);
+/// A user without its password, from `user_body` and `policies_body`. Error: invalid_parameter.
+caf::expected<access_user> read_listed_user(std::string_view user, std::string_view policies);
 /// Of the users whose names hold `name`, those that concern resources that hold `resource`.
 std::string all_policies_body(const access_list& rules, std::string_view name,
                               std::string_view resource);

@@ -1,14 +1,11 @@
 #include "runtime/admin/admin.hpp"
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "actors/rules/site_rules.hpp"
 #include "actors/rules/topic_attributes.hpp"
-#include "messages/admin/route_changes.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/deduplication.hpp"
 #include "messages/topic_retention.hpp"
@@ -17,13 +14,13 @@
 #include "runtime/admin/broker_drain.hpp"
 #include "runtime/admin/cluster_questions.hpp"
 #include "runtime/admin/dead_letter_questions.hpp"
+#include "runtime/admin/forget_requests.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/health_requests.hpp"
 #include "runtime/admin/lag_requests.hpp"
 #include "runtime/admin/life_questions.hpp"
 #include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/missed_deletion_requests.hpp"
-#include "runtime/admin/node_endpoint.hpp"
 #include "runtime/admin/operation_requests.hpp"
 #include "runtime/admin/replication_questions.hpp"
 #include "runtime/admin/reset_questions.hpp"
@@ -36,52 +33,6 @@
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq {
-
-namespace {
-
-/// Each name server remembers missing brokers by itself. Those that do not answer are passed over.
-missing_broker forget_everywhere(const cluster_questions& cluster, const broker_name& name) {
-  // First, so that a command that the controllers refuse changes nothing, and can be repeated.
-  const auto last = administration::forget_at_controllers(cluster, name);
-  std::optional<missing_broker> forgotten;
-  const auto& core = cluster.core();
-  for (const auto& address : core.config().namesrv_addr) {
-    const auto link = cluster.ask<name_server_link>(
-      core.connector(), connect_name_server{node_endpoint(cluster, address)});
-    if (!link) continue;
-    const auto known = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
-    if (!known) continue;
-    auto away = known->stopped_slaves;
-    away.insert(away.end(), known->missing.begin(), known->missing.end());
-    if (const auto site = cluster.ask<site_listing>(*link, get_site{})) {
-      for (const auto& one : site->replicas)
-        if (!is_running(one))
-          away.push_back({{}, one.broker, one.member, one.address, one.silent_ms});
-      for (const auto& uncopied : site->uncopied)
-        away.push_back({{}, uncopied, 0, {}, site_silence_ms});
-    }
-    for (const auto& broker : away) {
-      if (broker.broker != name) continue;
-      caf::anon_send(link->handle, unregister_broker{broker.cluster, broker.broker,
-                                                     broker.broker_id, broker.address});
-      forgotten = broker;
-    }
-    // Its answer says that it has read the letters before.
-    const auto after = cluster.ask<cluster_info>(link->handle, get_cluster_info{});
-    if (!after && code_of(after.error()) != errc::request_timeout) refuse(after.error());
-  }
-  if (last && !forgotten) {
-    forgotten.emplace();
-    forgotten->broker = name;
-    forgotten->address = *last;
-  }
-  if (!forgotten)
-    refuse(errc::broker_not_exist,
-           "no missing broker is named " + name.value + "; cafmq cluster show lists the brokers");
-  return *forgotten;
-}
-
-} // namespace
 
 void topic_alteration::apply_to(topic_config& topic) const {
   topic.read_queues = read_queues.value_or(topic.read_queues);
@@ -135,7 +86,8 @@ result<std::vector<store_finding>> admin::findings(const broker_info& broker) {
   return result_of([&] { return administration::findings_at(*cluster_, broker); });
 }
 result<missing_broker> admin::forget_broker(const broker_name& broker) {
-  return result_of([&] { return forget_everywhere(*cluster_, broker); });
+  return result_of(
+    [&] { return administration::forget_replicas(*cluster_, broker).replicas.back(); });
 }
 result<broker_status> admin::status(const broker_info& broker) {
   return result_of([&] {

@@ -98,13 +98,9 @@ broker_handle link_to(const cluster_questions& cluster, const broker_info& broke
   return link->handle;
 }
 
-/// Nothing cancels a switchover when the wait for it ends: by a timeout, by a new controller
-/// leader, or with the connection.
 [[noreturn]] void refuse_master_change(const caf::error& why) {
   const auto code = code_of(why);
-  if (code != errc::request_timeout && code != errc::is_slave && code != errc::client_closed
-      && code != errc::system_error)
-    refuse(why);
+  if (!leaves_master_change_open(code)) refuse(why);
   refuse(code, sentence(why)
                  + ". The result is unknown: the change of master may still complete. "
                    "Check it with cafmq cluster show");
@@ -122,6 +118,15 @@ reign change_master(const cluster_questions& cluster, const Handle& controller,
   auto answer = pending.get();
   if (!answer) refuse_master_change(answer.error());
   return std::move(*answer);
+}
+
+void require_controllers(const member_report& member) {
+  if (member.status.controllers.empty())
+    refuse(errc::invalid_parameter,
+           "broker " + member.broker.name.value
+             + " has no controllers, so the replica with brokerId 0 is always its master. To "
+               "change masters, set broker.controllerAddr on all replicas; "
+               "config/defaults/auto-failover shows how");
 }
 
 std::vector<member_report>::const_iterator find_member(const std::vector<member_report>& members,
@@ -189,23 +194,57 @@ address_list controllers_before_change(const cluster_questions& cluster, const a
   return before;
 }
 
-/// The address of what `forget_reign` would remove: of the last master or, while other replicas are
-/// registered, of a stopped one. nullopt: nothing.
-caf::expected<std::optional<std::string>> forgettable(const cluster_questions& cluster,
-                                                      const leading_controller& leader,
-                                                      const broker_name& name, bool is_registered) {
-  const std::optional<std::string> nothing;
-  const auto known = std::ranges::find(leader.status.reigns, name, &reign::broker);
-  if (known == leader.status.reigns.end()) return nothing;
-  if (!is_registered) return std::optional{known->address};
+struct forgettable_replicas {
+  std::vector<known_replica> replicas;
+  bool is_whole_name = false;
+};
+
+/// What `forget_reign` would remove. Refuses an `address` that the controllers still need.
+caf::expected<forgettable_replicas> forgettable(const cluster_questions& cluster,
+                                                const leading_controller& leader,
+                                                const broker_name& name, const std::string& address,
+                                                bool is_registered) {
+  const auto current = std::ranges::find(leader.status.reigns, name, &reign::broker);
+  if (current == leader.status.reigns.end()) return forgettable_replicas{};
   const auto listing = replicas_at(cluster, leader.address);
   if (!listing) return listing.error();
-  for (const auto& [current, replicas] : listing->brokers)
-    for (const auto& one : replicas)
-      if (current.broker == name && !one.is_running
-          && std::ranges::count(current.in_sync, one.id) == 0)
-        return std::optional{one.address};
-  return nothing;
+  std::vector<known_replica> all;
+  for (const auto& one : listing->brokers)
+    if (one.reign.broker == name) all = one.replicas;
+  if (all.empty()) all.push_back({current->master, current->address});
+  if (!is_registered && (address.empty() || (all.size() == 1 && all.front().address == address)))
+    return forgettable_replicas{std::move(all), true};
+  const auto is_in_sync = [&](const known_replica& one) {
+    return std::ranges::count(current->in_sync, one.id) > 0;
+  };
+  if (const auto named = std::ranges::find(all, address, &known_replica::address);
+      !address.empty() && named != all.end() && (named->is_running || is_in_sync(*named)))
+    refuse(
+      errc::invalid_parameter,
+      "the replica of " + name.value + " at " + address
+        + (named->is_running
+             ? " is running, or has stopped only seconds ago"
+             : " is in the in-sync set, so it may have the only copy of some messages; start "
+               "it, or let another replica become the master, or forget the whole broker name"));
+  std::erase_if(all, [&](const known_replica& one) {
+    return one.is_running || is_in_sync(one) || (!address.empty() && one.address != address);
+  });
+  return forgettable_replicas{std::move(all)};
+}
+
+/// nullopt: no controller that responds knows the broker name.
+std::optional<leading_controller> leader_for(const cluster_questions& cluster,
+                                             const address_list& addresses,
+                                             const broker_name& name) {
+  auto found = find_leader(cluster, addresses);
+  for (const auto& follower : found.followers)
+    if (std::ranges::count(follower.reigns, name, &reign::broker) > 0)
+      refuse_without_leader(addresses);
+  return std::move(found.leader);
+}
+
+bool is_in_routes(const cluster_questions& cluster, const broker_name& name) {
+  return std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
 }
 
 void await_controllers(const cluster_questions& cluster, const std::vector<std::string>& wanted) {
@@ -292,29 +331,39 @@ std::vector<unreachable_broker> absent_masters(const cluster_questions& cluster,
   return result;
 }
 
-std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
-                                                 const broker_name& name) {
-  const bool is_registered = std::ranges::count(cluster.brokers(), name, &broker_info::name) > 0;
+std::vector<known_replica> forgettable_at_controllers(const cluster_questions& cluster,
+                                                      const broker_name& name,
+                                                      const std::string& address) {
   const auto addresses = controllers_of_brokers(cluster);
-  const auto knows_name = [&](const controller_status& one) {
-    return std::ranges::count(one.reigns, name, &reign::broker) > 0;
-  };
+  for (int attempts_left = 3;; --attempts_left) {
+    const auto leader = leader_for(cluster, addresses, name);
+    if (!leader) return {};
+    auto found = forgettable(cluster, *leader, name, address, is_in_routes(cluster, name));
+    if (found) return std::move(found->replicas);
+    if (attempts_left == 1) refuse(found.error()); // else the leader may just have changed
+  }
+}
+
+std::vector<known_replica> forget_at_controllers(const cluster_questions& cluster,
+                                                 const broker_name& name,
+                                                 const std::string& address) {
+  const bool is_registered = is_in_routes(cluster, name);
+  const auto addresses = controllers_of_brokers(cluster);
   constexpr std::chrono::milliseconds forget_patience{3'000};
   std::optional<admin_port::time_point> deadline;
-  std::optional<std::string> in_doubt; // a leader that has been replaced may have committed it
+  std::vector<known_replica> in_doubt; // a leader that has been replaced may have committed it
   for (;; cluster.sleep_for(forget_patience / 10)) {
-    const auto [leader, followers] = find_leader(cluster, addresses);
-    if (std::ranges::any_of(followers, knows_name)) refuse_without_leader(addresses);
+    const auto leader = leader_for(cluster, addresses, name);
     if (!leader) return in_doubt;
     if (!deadline) deadline = cluster.now() + forget_patience;
-    const auto address = forgettable(cluster, *leader, name, is_registered);
-    if (address && !*address) return in_doubt;
-    const auto controller = leader->handle;
-    const auto last =
-      address ? cluster.ask<reign>(controller, forget_reign{name}) : address.error();
-    if (last) return *address;
+    const auto found = forgettable(cluster, *leader, name, address, is_registered);
+    if (found && found->replicas.empty()) return in_doubt;
+    const auto last = found ? cluster.ask<reign>(
+                        leader->handle, forget_reign{name, found->is_whole_name ? "" : address})
+                            : found.error();
+    if (last) return found->replicas;
     const auto code = code_of(last.error());
-    if (address && code == errc::is_slave) in_doubt = *address;
+    if (found && code == errc::is_slave) in_doubt = found->replicas;
     // invalid_parameter: for one lease, a new leader cannot tell whether a replica runs.
     const bool may_pass =
       code == errc::invalid_parameter || code == errc::is_slave || code == errc::broker_not_exist;
@@ -322,9 +371,9 @@ std::optional<std::string> forget_at_controllers(const cluster_questions& cluste
   }
 }
 
-controller_set change_controller_set(const cluster_questions& cluster,
-                                     const std::vector<std::string>& added,
-                                     const std::vector<std::string>& removed) {
+controller_set_preview preview_controller_set(const cluster_questions& cluster,
+                                              const std::vector<std::string>& added,
+                                              const std::vector<std::string>& removed) {
   auto wanted = controllers_before_change(cluster, added, removed);
   const auto leader = leader_of(cluster, wanted).handle;
   const auto now = cluster.ask<controller_set>(leader, get_controller_set{});
@@ -344,14 +393,22 @@ controller_set change_controller_set(const cluster_questions& cluster,
             errc::invalid_parameter,
             "nothing was changed: " + one.address
               + " is a controller already, and does not respond; to replace it, name it first");
-    return *now;
+    return {leader, *now, before, wanted};
   }
   const auto kept = std::ranges::count_if(
     before, [&](const auto& one) { return std::ranges::count(wanted, one) > 0; });
   if (!removed.empty() && kept == std::ssize(before))
     refuse(errc::invalid_parameter,
            removed.front() + " is not a controller; cafmq cluster show lists them");
-  auto changed = cluster.ask<controller_set>(leader, change_controllers{now->generation, wanted});
+  return {leader, *now, before, wanted};
+}
+
+controller_set change_controller_set(const cluster_questions& cluster,
+                                     const std::vector<std::string>& added,
+                                     const std::vector<std::string>& removed) {
+  const auto [leader, now, before, wanted] = preview_controller_set(cluster, added, removed);
+  if (wanted == before) return now;
+  auto changed = cluster.ask<controller_set>(leader, change_controllers{now.generation, wanted});
   if (!changed) refuse(changed.error());
   await_controllers(cluster, wanted);
   return std::move(*changed);
@@ -375,16 +432,37 @@ std::vector<controller_report> controllers(const cluster_questions& cluster,
   return found;
 }
 
+bool leaves_master_change_open(errc code) {
+  return code == errc::request_timeout || code == errc::is_slave || code == errc::client_closed
+         || code == errc::system_error;
+}
+
+promotion_preview preview_promotion(const cluster_questions& cluster, const broker_name& name,
+                                    std::int64_t member, bool is_forced,
+                                    const std::string& address) {
+  const auto members =
+    address.empty() ? members_of(cluster, name) : member_at(cluster, name, address);
+  if (!is_forced) require_controllers(members.front());
+  const auto successor = find_member(members, name, member);
+  promotion_preview result{address.empty() ? successor->broker.address : address,
+                           successor->status.replication.duty == broker_duty::leading,
+                           {}};
+  if (successor->status.controllers.empty()) return result;
+  const auto reigns = leader_of(cluster, successor->status.controllers).status.reigns;
+  const auto current = std::ranges::find(reigns, name, &reign::broker);
+  if (current == reigns.end()) return result;
+  if (!is_forced && std::ranges::count(current->in_sync, member) == 0)
+    refuse(errc::invalid_parameter, "replica " + std::to_string(member) + " of " + name.value
+                                      + " is not in sync: it lacks messages, or is offline");
+  result.current = *current;
+  return result;
+}
+
 promotion promote(const cluster_questions& cluster, const broker_name& name, std::int64_t member,
                   promoted_for reason) {
   const auto members = members_of(cluster, name);
   const auto& addresses = members.front().status.controllers;
-  if (addresses.empty())
-    refuse(errc::invalid_parameter,
-           "broker " + name.value
-             + " has no controllers, so the replica with brokerId 0 is always its master. To "
-               "change masters, set broker.controllerAddr on all replicas; "
-               "config/defaults/auto-failover shows how");
+  require_controllers(members.front());
   const auto successor = find_member(members, name, member);
   const auto controller = leader_of(cluster, addresses);
   const auto former = std::ranges::find(

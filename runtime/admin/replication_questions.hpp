@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,20 @@ promotion promote(const cluster_questions& cluster, const broker_name& name, std
                   promoted_for reason);
 promotion force_promote(const cluster_questions& cluster, const broker_name& name,
                         std::int64_t member, const std::string& address);
+
+struct promotion_preview {
+  std::string address;          ///< of the successor
+  bool is_master = false;       ///< it leads already
+  std::optional<reign> current; ///< as the controllers know it
+};
+/// Refuses what `promote` or `force_promote` would refuse in the present state.
+promotion_preview preview_promotion(const cluster_questions& cluster, const broker_name& name,
+                                    std::int64_t member, bool is_forced,
+                                    const std::string& address);
+/// Nothing cancels a switchover when the wait for it ends: by a timeout, by a new controller
+/// leader, or with the connection.
+bool leaves_master_change_open(errc code);
+
 done send_again(const cluster_questions& cluster, send_batch message, const broker_name& broker);
 
 caf::expected<replica_listing> replicas_at(const cluster_questions& cluster,
@@ -33,10 +48,24 @@ controller_set change_controller_set(const cluster_questions& cluster,
                                      const std::vector<std::string>& added,
                                      const std::vector<std::string>& removed);
 
+struct controller_set_preview {
+  controller_handle leader;
+  controller_set now;
+  std::vector<std::string> before, after; ///< addresses
+};
+/// Refuses what `change_controller_set` would refuse before it asks for the change.
+controller_set_preview preview_controller_set(const cluster_questions& cluster,
+                                              const std::vector<std::string>& added,
+                                              const std::vector<std::string>& removed);
+
 /// The controllers forget a broker name of which no replica is registered, and else its stopped
-/// replicas. Returns the address of its last master, or of such a replica; nullopt: no controller
-/// that responds has anything to forget.
-std::optional<std::string> forget_at_controllers(const cluster_questions& cluster,
-                                                 const broker_name& name);
+/// replicas. With an `address`, they forget only that one. Returns what they have forgotten.
+std::vector<known_replica> forget_at_controllers(const cluster_questions& cluster,
+                                                 const broker_name& name,
+                                                 const std::string& address);
+/// The same without the change.
+std::vector<known_replica> forgettable_at_controllers(const cluster_questions& cluster,
+                                                      const broker_name& name,
+                                                      const std::string& address);
 
 } // namespace cafmq::administration

@@ -12,6 +12,7 @@
 #include "messages/admin/lag_report.hpp"
 #include "messages/codec/shallow_json.hpp"
 #include "messages/deduplication.hpp"
+#include "messages/message_type.hpp"
 #include "messages/names.hpp"
 #include "runtime/admin/node_requests.hpp"
 #include "runtime/admin/reports/group_report.hpp"
@@ -20,6 +21,7 @@
 #include "runtime/admin/topic_browsing.hpp"
 #include "runtime/console/pages.hpp"
 #include "runtime/system/actor_system.hpp"
+#include "runtime/system/log_sink.hpp"
 
 // What the pages show of the cluster: its brokers, topics, groups, clients and settings.
 
@@ -35,6 +37,30 @@ const std::string& page_request::field(const std::string& name) const {
 std::string page_request::field_or(const std::string& name, const std::string& otherwise) const {
   const auto found = fields.find(name);
   return found == fields.end() || found->second.empty() ? otherwise : found->second;
+}
+
+std::vector<std::string> page_request::list(const std::string& name) const {
+  std::vector<std::string> words;
+  const auto text = field_or(name, "");
+  constexpr const char* separators = ",; \t\n";
+  for (auto begin = text.find_first_not_of(separators); begin != std::string::npos;) {
+    const auto end = text.find_first_of(separators, begin);
+    words.push_back(text.substr(begin, end - begin));
+    begin = text.find_first_not_of(separators, end);
+  }
+  return words;
+}
+
+int status_of(errc code) {
+  switch (code) {
+    case errc::topic_not_exist:
+    case errc::group_not_exist:
+    case errc::message_not_found: return status::not_found;
+    case errc::no_permission: return status::forbidden;
+    case errc::invalid_parameter:
+    case errc::subscription_parse_failed: return status::bad_request;
+    default: return status::refused;
+  }
 }
 
 std::int64_t page_request::number_or(const std::string& name, std::int64_t otherwise) const {
@@ -105,7 +131,11 @@ void add_findings(json_line& to, std::vector<symptom> all) {
 
 /// What the pages ask first.
 std::string show_self(page_ground&, const page_request& request) {
-  return json_line{}.text("version", version()).flag("mayChange", request.may_change).str();
+  return json_line{}
+    .text("version", version())
+    .flag("mayChange", request.may_change)
+    .flag("mayAdminister", request.may_administer)
+    .str();
 }
 
 std::string json_of_tiers(const cluster_report& report) {
@@ -138,6 +168,7 @@ std::string show_cluster(page_ground& ground, const page_request& request) {
     .number("at", seen->at)
     .raw("brokers", array_of(report.brokers, plain))
     .raw("missing", array_of(report.missing, plain))
+    .raw("stopped", array_of(stopped_replicas_of(report), plain))
     .raw("tiers", json_of_tiers(report))
     .raw("nameServers", array_of(name_servers_of(report),
                                  [](const name_server_view& one) {
@@ -197,6 +228,7 @@ std::string show_topics(page_ground& ground, const page_request& request) {
   return json_line{}
     .number("total", static_cast<std::int64_t>(total))
     .raw("topics", json_array(rows))
+    .raw("unreachable", unreachable_masters(ground))
     .str();
 }
 
@@ -214,16 +246,30 @@ std::vector<std::string> size_limits_in(const topic_description& topic) {
   return rows;
 }
 
-/// Several, if its brokers differ.
-std::vector<std::string> deduplication_windows_of(admin& cluster, const topic_name& topic) {
-  std::set<std::string> windows;
-  const auto settings = cluster.topic_settings(topic);
-  if (!settings) return {}; // no broker has it now, and the page says why
-  for (const auto& [broker, config] : *settings) {
-    const auto window = deduplication_window_of(config);
-    windows.insert(window.count() > 0 ? deduplication_window_text(window) : "none");
-  }
-  return {windows.begin(), windows.end()};
+std::string broker_retention(const cluster_report& report, const broker_name& name) {
+  for (const auto& one : report.brokers)
+    if (const auto& shown = report.settings_of(one.broker);
+        one.broker.name == name && one.broker.id == 0 && !shown.lines.empty())
+      return has_retention_in(shown) ? retention_text(default_retention_in(shown))
+                                     : "until consumed";
+  return "unknown";
+}
+
+/// Each is a list, because the brokers of a topic may differ; an empty one is unknown.
+void add_topic_settings(json_line& line, admin& cluster, const topic_name& topic,
+                        const cluster_report& report) {
+  std::set<std::string> windows, types, retentions;
+  if (const auto settings = cluster.topic_settings(topic))
+    for (const auto& [broker, config] : *settings) {
+      const auto window = deduplication_window_of(config);
+      windows.insert(window.count() > 0 ? deduplication_window_text(window) : "none");
+      types.emplace(type_of(config) == message_type::any ? "mixed" : name_of(type_of(config)));
+      const auto own = retention_of(config);
+      retentions.insert(own.count() > 0 ? retention_text(own) : broker_retention(report, broker));
+    }
+  line.texts("deduplicationWindows", {windows.begin(), windows.end()})
+    .texts("types", {types.begin(), types.end()})
+    .texts("retentions", {retentions.begin(), retentions.end()});
 }
 
 std::string show_topic(page_ground& ground, const page_request& request) {
@@ -253,14 +299,14 @@ std::string show_topic(page_ground& ground, const page_request& request) {
                   accuracy_name(details_of(seen->cluster.groups.details, group).accuracy))
             .str());
   const auto flow = ground.watch.rates().of(topic);
-  return json_line{}
-    .text("topic", topic.value)
+  json_line line;
+  add_topic_settings(line, ground.watch.cluster(), topic, seen->cluster.report);
+  return line.text("topic", topic.value)
     .number("at", seen->at)
     .real("in", flow.in)
     .real("out", flow.out)
     .raw("queues", queues)
     .raw("sizeLimits", json_array(size_limits_in(found)))
-    .texts("deduplicationWindows", deduplication_windows_of(ground.watch.cluster(), topic))
     .raw("unreachable", array_of(found.unreachable,
                                  [](const unreachable_queues& one) {
                                    return json_line{}
@@ -373,7 +419,48 @@ std::string show_clients(page_ground& ground, const page_request& request) {
                      .texts("produces", groups.produces)
                      .str());
   }
-  return json_line{}.number("total", std::ssize(clients)).raw("clients", json_array(rows)).str();
+  return json_line{}
+    .number("total", std::ssize(clients))
+    .raw("clients", json_array(rows))
+    .raw("unreachable", unreachable_masters(ground))
+    .str();
+}
+
+/// A line for each replica that cannot be asked, because it is not registered.
+std::vector<std::string> absent_replica_lines(const cluster_report& report) {
+  std::vector<std::string> lines;
+  const auto add = [&](const broker_name& name, const std::string& address,
+                       const std::string& state) {
+    lines.push_back(json_line{}
+                      .text("brokerName", name.value)
+                      .text("address", address)
+                      .text("problem", name.value + " at " + address + " is " + state)
+                      .str());
+  };
+  for (const auto& one : report.missing)
+    add(one.broker, one.address, "missing");
+  for (const auto& one : stopped_replicas_of(report))
+    add(one.broker, one.address, state_text(one));
+  return lines;
+}
+
+/// Only its broker knows the values of the broker's keys.
+void add_own_settings(json_line& line, const page_ground& ground) {
+  const bool has_broker = ground.own.has("broker");
+  const auto in_effect = has_broker && ground.own_broker ? ground.own_broker() : broker_settings{};
+  std::vector<std::string> own;
+  for (const auto& field : field_table()) {
+    if (is_secret_key(field.key) || field.section == "client") continue;
+    const auto key = field.path();
+    if (field.section == "broker" || field.section == "store") {
+      if (const auto value = setting_in(in_effect, key)) own.push_back(key + "=" + *value);
+    } else if (key == "node.logLevel") {
+      own.push_back(key + "=" + setting_in(in_effect, key).value_or(current_log_level()));
+    } else if (field.section == "node" || ground.own.has(field.section)) {
+      own.push_back(key + "=" + to_text(field.get(ground.own)));
+    }
+  }
+  line.texts("node", own).flag("isOwnBrokerSilent", has_broker && in_effect.lines.empty());
 }
 
 /// Each key of the brokers, with its default and what it does.
@@ -387,8 +474,9 @@ std::string show_settings(page_ground& ground, const page_request&) {
                      .text("unit", field.unit)
                      .text("sentence", field.sentence)
                      .str());
-  std::vector<std::string> brokers;
-  for (const auto& one : look(ground)->cluster.report.brokers) {
+  const auto seen = ground.watch.latest(); // this node has settings also without a cluster
+  auto brokers = absent_replica_lines(seen->cluster.report);
+  for (const auto& one : seen->cluster.report.brokers) {
     json_line line;
     line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
     if (!one.status)
@@ -399,16 +487,10 @@ std::string show_settings(page_ground& ground, const page_request&) {
       line.text("problem", found.message());
     brokers.push_back(line.str());
   }
-  std::vector<std::string> own;
-  for (const auto& field : field_table())
-    if (!is_secret_key(field.key) && field.section != "client"
-        && (field.section == "node" || ground.own.has(field.section)))
-      own.push_back(field.path() + "=" + to_text(field.get(ground.own)));
-  return json_line{}
-    .raw("keys", json_array(keys))
-    .texts("node", own)
-    .raw("brokers", json_array(brokers))
-    .str();
+  json_line line;
+  add_own_settings(line, ground);
+  if (!seen->problem.empty()) line.text("clusterProblem", seen->problem);
+  return line.raw("keys", json_array(keys)).raw("brokers", json_array(brokers)).str();
 }
 
 /// The same list, without secrets.
@@ -430,14 +512,19 @@ bool has_authentication_off(admin& cluster, const broker_info& broker) {
 /// Users and policies, as RocketMQ's tools get them from each broker.
 std::string show_access(page_ground& ground, const page_request&) {
   constexpr std::int32_t list_users = 3'005, list_policies = 3'010;
-  std::vector<std::string> brokers;
-  for (const auto& one : look(ground)->cluster.report.brokers) {
+  const auto seen = look(ground);
+  auto brokers = absent_replica_lines(seen->cluster.report);
+  for (const auto& one : seen->cluster.report.brokers) {
     json_line line;
-    line.text("brokerName", one.broker.name.value).text("address", one.broker.address);
+    line.text("cluster", one.broker.cluster.value)
+      .text("brokerName", one.broker.name.value)
+      .text("address", one.broker.address);
     if (one.status) {
       const auto users = ground.watch.cluster().access(one.broker, {list_users});
       const auto policies = ground.watch.cluster().access(one.broker, {list_policies});
-      if (users && policies)
+      if (users && policies && (users->code != 0 || policies->code != 0))
+        line.text("problem", users->code != 0 ? users->remark : policies->remark);
+      else if (users && policies)
         line.raw("users", without_passwords(users->body))
           .raw("policies", policies->body.empty() ? "[]" : policies->body);
       else

@@ -19,6 +19,12 @@ bool depends_on_address(const access_list& rules, const access_user& user) {
          || std::ranges::any_of(user.entries, [](const auto& one) { return !one.sources.empty(); });
 }
 
+bool may_change_anything(const access_user& user) {
+  return std::ranges::any_of(user.entries, [](const access_entry& one) {
+    return one.allows && (one.actions & ~(may_get | may_list)) != 0;
+  });
+}
+
 } // namespace
 
 caf::expected<rules_by_cluster> cluster_users::current(admin& cluster) {
@@ -76,6 +82,7 @@ std::optional<cluster_login> cluster_login::make(const rules_by_cluster& cluster
   cluster_login login;
   login.name_ = name;
   login.password_ = password;
+  bool is_reader = true;
   for (const auto& [cluster, shared] : clusters) {
     const auto user = shared.rules->users.find(name);
     if (user == shared.rules->users.end() || !is_password(user->second.secret)) return std::nullopt;
@@ -87,8 +94,12 @@ std::optional<cluster_login> cluster_login::make(const rules_by_cluster& cluster
     if (!who->is_super() && depends_on_address(*shared.rules, user->second))
       login.obstacle_ = "the permissions of user " + name
                         + " depend on its address, so it has read-only access here; use cafmq";
+    if (!who->has_policies() || may_change_anything(user->second)) is_reader = false;
     login.principals_.emplace(cluster, std::move(*who));
   }
+  if (is_reader)
+    login.obstacle_ =
+      "user " + name + " has no permissions but Get and List, so it has read-only access";
   return login;
 }
 
@@ -100,6 +111,12 @@ caf::error cluster_login::check_page(std::string_view page) const {
                                     : gateway::authorize(who, cluster, gateway::inspect_broker{}))
       return why;
   return {};
+}
+
+bool cluster_login::may_administer() const {
+  return std::ranges::any_of(principals_, [](const auto& one) {
+    return !gateway::authorize(one.second, one.first, gateway::administer_broker{});
+  });
 }
 
 bool cluster_login::may_read(const received_message& message) const {

@@ -44,6 +44,8 @@ public:
   /// `page` is a path behind /api/. Error: no_permission.
   caf::error check_page(std::string_view page) const;
   bool may_read(const received_message& message) const;
+  /// Whether it may change settings, brokers and users.
+  bool may_administer() const;
   /// Why it can make no change here; empty: the brokers decide about each.
   const std::string& obstacle_to_changes() const { return obstacle_; }
   /// For its changes, from the console's own settings. Those serve a super user as they are, if

@@ -57,17 +57,22 @@ cluster_watch::~cluster_watch() {
 
 std::shared_ptr<const cluster_look> cluster_watch::look(bool with_groups) {
   auto seen = std::make_shared<cluster_look>();
-  auto report = look_at(cluster_);
+  auto report = look_at(cluster_, controllers_);
   seen->at = system_wall_clock()();
   if (!report) {
     seen->problem = report.message();
     return seen;
   }
   seen->cluster.report = *std::move(report);
+  controllers_.clear();
+  for (const auto& one : seen->cluster.report.controllers)
+    controllers_.push_back(one.address);
   if (!with_groups) return seen;
   if (auto groups = cluster_.groups(false)) {
     seen->cluster.groups = *std::move(groups);
     seen->cluster.transactions = transactions_to_examine(cluster_, seen->cluster.report);
+  } else {
+    seen->cluster.groups.unreachable.push_back({{}, groups.message()});
   }
   count_dead_letters();
   seen->cluster.dead_letters = dead_letters_;

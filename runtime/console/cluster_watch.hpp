@@ -59,6 +59,7 @@ private:
   bool has_skipped_groups_ = false; ///< so `latest_` is older than the last look
   // Of the thread alone:
   std::vector<dead_letter_count> dead_letters_;
+  std::vector<std::string> controllers_; ///< as brokers have named them last
   /// Not at the first look, for which somebody may wait.
   std::chrono::steady_clock::time_point dead_letters_due_ =
     std::chrono::steady_clock::now() + std::chrono::seconds{1};

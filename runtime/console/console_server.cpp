@@ -125,6 +125,7 @@ struct console_server::inside {
   /// In one line in a few seconds: somebody who guesses must not fill the log.
   void tell_refused(const Request& request);
   void read_users();
+  broker_settings own_broker_settings();
   /// Runs `answer` with the node, if there is one now.
   template <class Answer>
   void with_node(Response& to, Answer answer);
@@ -285,6 +286,13 @@ void console_server::inside::serve_file(const Request& request, Response& to) {
     to.set_content(file->content.data(), file->content.size(), std::string{file->type});
 }
 
+broker_settings console_server::inside::own_broker_settings() {
+  std::shared_lock lock{node_mutex};
+  if (shown == nullptr) return {};
+  auto found = shown->metrics(std::chrono::seconds{1}, std::chrono::seconds{0}).broker;
+  return found ? std::move(found->settings) : broker_settings{};
+}
+
 void console_server::inside::serve(const std::vector<page>& pages, const Request& request,
                                    Response& to) {
   const auto name = request.matches[1].str();
@@ -309,7 +317,7 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
     return;
   }
   if (login) reached = login->client_for_changes(std::move(reached), access.are_commands_trusted());
-  page_ground ground{*cluster, reached, values};
+  page_ground ground{*cluster, reached, values, [this] { return own_broker_settings(); }};
   const auto user = access.has_users() ? name_in(request.get_header_value("Authorization")) : "";
   std::shared_ptr<void> slot;
   if (std::ranges::count(costly_pages, name) > 0 && !(slot = slots.take(user, slot_patience))) {
@@ -322,6 +330,7 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
                      request.body,
                      (user.empty() ? "somebody" : user) + " at " + request.remote_addr,
                      who->what == role::operator_};
+  asked.may_administer = asked.may_change && (!login || login->may_administer());
   if (login)
     asked.may_read = [&reader = *login](const received_message& one) {
       return reader.may_read(one);

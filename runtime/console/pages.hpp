@@ -32,10 +32,13 @@ struct page_request {
   std::string who;         ///< asks: "anna at 10.0.0.7"
   bool may_change = false; ///< that is an operator
   std::function<bool(const received_message&)> may_read = [](const auto&) { return true; };
+  bool may_administer = false; ///< it may change settings, brokers and users
 
   /// Throws page_refused when the field is missing.
   const std::string& field(const std::string& name) const;
   std::string field_or(const std::string& name, const std::string& otherwise) const;
+  /// The words between commas, semicolons and blanks.
+  std::vector<std::string> list(const std::string& name) const;
   /// Throws page_refused when it is no number.
   std::int64_t number_or(const std::string& name, std::int64_t otherwise) const;
 };
@@ -44,7 +47,9 @@ struct page_request {
 struct page_ground {
   cluster_watch& watch;
   const client_config& client; ///< how changes reach the cluster
-  const settings& own;         ///< of the node that serves them
+  const settings& own;         ///< of the node that serves them, at its start
+  /// As they are in effect in that node's broker; empty: it does not respond.
+  std::function<broker_settings()> own_broker{};
 };
 
 /// JSON of one kind for the pages. Throws page_refused.
@@ -72,14 +77,14 @@ std::vector<page> waiting_pages();
 /// Each changes something, for operators; asked for with POST, and a JSON object as the body.
 std::vector<page> changes();
 
+/// Tells a wrong request and a missing permission from an outage.
+int status_of(errc code);
+
 /// The value, or its failure as page_refused.
 template <class T>
 T value_of(result<T> outcome) {
   if (outcome) return *std::move(outcome);
-  const auto code = outcome.code();
-  const auto is_unknown = code == errc::topic_not_exist || code == errc::group_not_exist
-                          || code == errc::message_not_found;
-  throw page_refused(is_unknown ? status::not_found : status::refused, outcome.message());
+  throw page_refused(status_of(outcome.code()), outcome.message());
 }
 
 } // namespace cafmq::web

@@ -11,7 +11,7 @@ from selenium.common.exceptions import StaleElementReferenceException, TimeoutEx
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
-from selenium.webdriver.support.ui import WebDriverWait
+from selenium.webdriver.support.ui import Select, WebDriverWait
 
 DESK, PHONE = (1280, 860), (360, 740)
 WAIT_SECONDS = 15
@@ -113,6 +113,17 @@ class Browser:
         self.until(field.is_displayed, f'the field "{label}" is hidden')
         field.clear()
         field.send_keys(value)
+
+    def choose(self, label, text):
+        """An option of the dialog's list with this label."""
+        path = f"//dialog//label[{words_are(label)}]/following-sibling::select"
+        Select(self.until(lambda: self.driver.find_element(By.XPATH, path), f'there is no list "{label}"')).select_by_visible_text(text)
+
+    def rows(self, label):
+        """What can be seen in the cells of a table."""
+        return self.run("return [...document.querySelectorAll('table')].filter((one) => one.caption?.textContent === arguments[0])"
+                        ".flatMap((one) => [...one.tBodies[0].rows])"
+                        ".map((row) => [...row.cells].map((cell) => (cell.checkVisibility() ? cell.innerText : '')))", label)
 
     def complaints(self):
         """Errors in the browser's console since the last call."""

@@ -138,7 +138,7 @@ class Walks:
         self.page("topics", "Topics")
         self.browser.click("New topic")
         self.browser.fill("Name", "returns")
-        self.browser.see("cafmq topic create returns", "dialog")
+        self.browser.see("topic returns", "dialog .steps")
         self.browser.click("Create it")
         self.browser.see("returns", "h1")
         check("returns" in " ".join(self.stage.lines("topic", "list")), "the topic was not made")
@@ -219,12 +219,6 @@ class Walks:
             box.send_keys(fields.get(name, ""))
         self.browser.click("Find")
 
-    def rows(self, label):
-        """The texts of the cells of a table."""
-        return self.browser.run("return [...document.querySelectorAll('table')].filter((one) => one.caption.textContent === arguments[0])"
-                                ".flatMap((one) => [...one.tBodies[0].rows]).map((row) => [...row.cells].map((cell) => cell.textContent))",
-                                label)
-
     def try_filters(self):
         """A filter finds what `cafmq consume` gets with it, also behind many other messages."""
         self.stage.lines("topic", "create", "parcels")
@@ -234,7 +228,7 @@ class Walks:
         self.page("messages?topic=parcels", "Messages")
 
         def shown():
-            return sorted(row[1] for row in self.rows("Messages"))
+            return sorted(row[1] for row in self.browser.rows("Messages"))
 
         for field, value, count in (("tags", "fragile || bulky", 2), ("filter", "weight > 10 AND TAGS = 'bulky'", 1)):
             consumed = self.stage.lines("consume", "parcels", "--group", f"by-{field}", "--from", "first", f"--{field}", value,
@@ -298,14 +292,14 @@ class Walks:
             self.page("clients", "Clients")
 
             def software():
-                return {(row[3] + row[4]).strip(): row[1:3] for row in self.rows("Clients")}
+                return {(row[3] + row[4]).strip(): row[1:3] for row in self.browser.rows("Clients")}
 
             wanted = {"till": ["Go", "4.5.2"], "audit": ["C++", own], "billing": ["C++", own], "web": ["C++", own]}
             self.browser.until(lambda: wanted.items() <= software().items(), f"the clients are not {wanted}")
         self.page("group?group=audit", "audit")
 
         def owns_all():
-            queues, members = self.rows("Queues"), self.rows("Members")
+            queues, members = self.browser.rows("Queues"), self.browser.rows("Members")
             return sum(row[1] == "orders" for row in queues) == 8 and [row[2] for row in members] == [str(len(queues))]
 
         self.browser.until(owns_all, "the remoting member does not have the queues of its group", 30)
@@ -349,8 +343,8 @@ class Walks:
             self.browser.come_as("ben", "secret")
             self.browser.open(f"{home}/#/access")
             self.browser.see("admin", "main")
-            self.browser.until(lambda: self.browser.run("return [...document.querySelectorAll('main button')]"
-                                                        ".every((one) => one.disabled)"), "a viewer can press buttons")
+            self.browser.see("Read-only", "#top")
+            check(not self.browser.run("return document.querySelector('main button')"), "a viewer is offered changes")
             self.browser.come_as("anna", "secret")
             self.browser.driver.refresh()
             self.browser.click("New user")

@@ -234,7 +234,8 @@ def replace_controller(cluster, load):
     members = cluster.ask("cluster", "controller", "replace", old, new)
     cluster.controllers.pop(old).wipe()
     expect({line["address"] for line in members} == set(cluster.controllers), f"the new controllers are: {members}")
-    expect(cluster.ask("cluster", "controller", "replace", old, new) == members, "the replacement can be repeated")
+    repeated = cluster.ask("cluster", "controller", "replace", old, new)
+    expect(repeated[0]["plan"]["steps"] == [] and repeated[0]["generation"] == members[0]["generation"], "the replacement can be repeated")
     load.passes("replaced the leading controller")
 
     # Without this one, there is no majority unless the new controller votes.

@@ -60,4 +60,4 @@ def test_it_mentions_the_pin_where_masters_can_be_balanced():
         cluster.add_broker("broker-b")
         done = cluster.run(command)
         assert "pinned" in done.stderr and len(done.stdout.splitlines()) == 1
-        assert "pinned" not in cluster.run(command, "--json").stderr
+        assert "pinned" in cluster.ask(command)[0]["plan"]["warnings"][0]

@@ -71,6 +71,12 @@ def page(user: str, path: str, change: Json | None = None, password: str = SECRE
     return response.status, response.read().decode()
 
 
+def apply(user: str, change: str, **fields: object) -> str:
+    """Does what a dialog does. Returns the last response."""
+    status, text = page(user, "plan", {"change": change, "fields": fields})
+    return page(user, "apply", {"change": change, "fields": fields, "approval": json.loads(text)["approval"]})[1] if status == 200 else text
+
+
 def test_console_permissions(cluster: Cluster) -> None:
     cluster.add_user("nobody")
     cluster.add_user("anna", "Cluster:* Get", "Topic:orders* All")
@@ -82,14 +88,13 @@ def test_console_permissions(cluster: Cluster) -> None:
         text = page("anna", path)[1]
         expect("body-of-orders" in text and "body-of-wages" not in text, (path, text))
     expect(page("anna", "messages?topic=wages")[0] == page("anna", "access")[0] == 403, "pages without a permission")
-    text = page("anna", "run", {"command": ["topic", "create", "orders-2"]})[1]
-    expect(json.loads(text)["code"] == 0, text)
-    text = page("anna", "run", {"command": ["topic", "create", "wages-2"]})[1]
+    text = apply("anna", "topic-create", topic="orders-2")
+    expect(json.loads(text)["result"]["state"] == "done", text)
+    text = apply("anna", "topic-create", topic="wages-2")
     expect("lacks" in text, text)
     cluster.cafmq("acl allow anna Cluster:* Get,Update")
     for kind in ("Normal", "Super"):
-        user = {"username": f"made-{kind}", "password": SECRET, "userType": kind}
-        got = page("anna", "access", {"code": 3001, "fields": {"username": user["username"]}, "body": user})
+        got = apply("anna", "user-create", username=f"made-{kind}", password=SECRET, isSuper=kind == "Super")
         expect((f"made-{kind}" in cluster.cafmq("user list")) == (kind == "Normal"), got)
 
 

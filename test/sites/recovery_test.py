@@ -309,7 +309,7 @@ def test_forced_move_reports_a_broker_name_without_a_learner(sites):
     moved = sites.ask("site promote west --force", code=1)
     assert [one["problem"] for one in moved] == ["", "none of its replicas runs in this site"]
     assert sites.stored("orders") == ["copied"]
-    sites.cafmq("cluster forget broker-b")
+    assert sites.ask("cluster forget broker-b", code=1)[0]["result"]["state"] == "partly-done"  # east's name server is lost
     sites.cafmq("site promote west --force")
 
 

@@ -142,19 +142,21 @@ private:
   void look_at_stopped(const std::map<broker_name, bool>& registered) {
     const auto& missing = cluster_.report.missing;
     std::set<broker_name> whole;
-    for (const auto& [broker, id, address, is_master] : stopped_replicas_of(cluster_.report)) {
+    for (const auto& replica : stopped_replicas_of(cluster_.report)) {
+      const auto& [broker, id, address, is_master, is_certain] = replica;
       const auto way_out = "If it will not come back: cafmq cluster forget " + broker.value;
       if (registered.contains(broker)
           || std::ranges::count(missing, broker, &missing_broker::broker) > 0)
         add(state::too_few_replicas, weight::risk,
             "replica " + std::to_string(id) + " of broker " + broker.value
-              + (address.empty() ? "" : " at " + address) + " is stopped",
+              + (address.empty() ? "" : " at " + address) + " is " + state_text(replica),
             "Start it again; if it runs, read its log. If it will not come back, forget the "
             "stopped replicas with cafmq cluster forget "
               + broker.value);
       else if (whole.insert(broker).second)
         add(state::no_master, weight::trouble,
-            "the controllers know broker " + broker.value + ", and none of its replicas is running",
+            "the controllers know broker " + broker.value + ", and none of its replicas is "
+              + (is_certain ? "running" : "registered"),
             "Start them again. " + way_out);
     }
   }

@@ -31,11 +31,22 @@ struct drawn_member {
   auto order() const { return std::tuple{!is_master, id, address}; }
 };
 
-/// As the leading controller knows them.
+/// The leader; without one, the follower that knows most. Null: none responds.
+const controller_status* best_controller(const cluster_report& report) {
+  const auto rank = [](const controller_report& one) {
+    std::int64_t revisions = 0;
+    if (!one.status) return std::tuple{false, false, revisions};
+    for (const auto& current : one.status->reigns)
+      revisions += current.revision;
+    return std::tuple{true, one.status->leader == one.status->id, revisions};
+  };
+  const auto best = std::ranges::max_element(report.controllers, {}, rank);
+  return best == report.controllers.end() || !best->status ? nullptr : &*best->status;
+}
+
 std::span<const reign> reigns_of(const cluster_report& report) {
-  for (const auto& [address, status] : report.controllers)
-    if (status && status->leader == status->id) return status->reigns;
-  return {};
+  const auto* controller = best_controller(report);
+  return controller == nullptr ? std::span<const reign>{} : controller->reigns;
 }
 
 const reign* reign_of(const cluster_report& report, const broker_name& name) {
@@ -44,11 +55,16 @@ const reign* reign_of(const cluster_report& report, const broker_name& name) {
   return found == reigns.end() ? nullptr : &*found;
 }
 
-std::span<const known_replica> recorded_replicas(const broker_name& name,
-                                                 const cluster_report& report) {
+/// Only a leader knows which of them run.
+std::vector<known_replica> recorded_replicas(const broker_name& name,
+                                             const cluster_report& report) {
   for (const auto& one : report.replicas)
     if (one.reign.broker == name) return one.replicas;
-  return {};
+  std::vector<known_replica> result;
+  if (const auto* controller = best_controller(report))
+    for (const auto& one : controller->replicas)
+      if (one.broker == name) result.push_back({one.id, one.address});
+  return result;
 }
 
 /// Of a replica that does not say it, from the controllers or from its master.
@@ -161,7 +177,7 @@ members_by_name members_of(const cluster_report& report, wall_time_ms now) {
     names[one.broker.name].push_back(
       {is_master(one), replica_id(one, report), one.broker.address, state_of(one, report)});
   for (const auto& one : stopped_replicas_of(report))
-    names[one.broker].push_back({one.is_master, one.id, one.address, "stopped"});
+    names[one.broker].push_back({one.is_master, one.id, one.address, state_text(one)});
   for (const auto& one : report.missing)
     names[one.broker].push_back({one.broker_id == 0, replica_id(one, report), one.address,
                                  "missing " + since_text(one.missing_ms, now)});
@@ -206,11 +222,12 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
 
 } // namespace
 
-result<cluster_report> look_at(admin& cluster) {
-  return result_of([&] { return report_of_cluster(questions_of(cluster)); });
+result<cluster_report> look_at(admin& cluster, const std::vector<std::string>& controllers) {
+  return result_of([&] { return report_of_cluster(questions_of(cluster), controllers); });
 }
 
-cluster_report report_of_cluster(const cluster_questions& cluster) {
+cluster_report report_of_cluster(const cluster_questions& cluster,
+                                 const std::vector<std::string>& known_controllers) {
   cluster_report report;
   cluster.info(); // it waits for a name server that has just started
   report.name_servers = administration::name_servers(cluster);
@@ -246,6 +263,7 @@ cluster_report report_of_cluster(const cluster_questions& cluster) {
       if (end.why.code == errc::request_timeout) one.status = end.why;
     }
   }
+  if (controllers.empty()) controllers.insert(known_controllers.begin(), known_controllers.end());
   report.controllers =
     administration::controllers(cluster, {controllers.begin(), controllers.end()});
   for (const auto& [address, status] : report.controllers)
@@ -276,6 +294,8 @@ std::vector<name_server_view> name_servers_of(const cluster_report& report) {
 
 std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report) {
   std::vector<stopped_replica> result;
+  const auto* controller = best_controller(report);
+  const bool has_leader = controller != nullptr && controller->leader == controller->id;
   for (const auto& current : reigns_of(report)) {
     if (current.epoch == 0) continue;
     std::map<std::int64_t, std::string> known{{current.master, current.address}};
@@ -288,9 +308,13 @@ std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report) {
       if (one.is_running) reported.insert(one.id); // it is starting
     for (const auto& [id, address] : known)
       if (!reported.contains(id))
-        result.push_back({current.broker, id, address, id == current.master});
+        result.push_back({current.broker, id, address, id == current.master, has_leader});
   }
   return result;
+}
+
+std::string state_text(const stopped_replica& replica) {
+  return replica.is_certain ? "stopped" : "not registered; its state is unknown";
 }
 
 std::int64_t replica_id(const broker_report& one, const cluster_report& report) {

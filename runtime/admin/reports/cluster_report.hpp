@@ -47,16 +47,22 @@ struct stopped_replica {
   std::int64_t id = 0;
   std::string address; ///< empty: unknown
   bool is_master = false;
+  bool is_certain = true; ///< false: no controller leads, so it may be running without a role
 };
 
-/// Asks all that belong to it. Fails when no name server answers.
-result<cluster_report> look_at(admin& cluster);
+/// Asks all that belong to it. Fails when no name server answers. `controllers` are asked if no
+/// broker names any.
+result<cluster_report> look_at(admin& cluster, const std::vector<std::string>& controllers = {});
 /// The same, but it throws `refused`.
-cluster_report report_of_cluster(const cluster_questions& cluster);
+cluster_report report_of_cluster(const cluster_questions& cluster,
+                                 const std::vector<std::string>& known_controllers = {});
 
 std::vector<name_server_view> name_servers_of(const cluster_report& report);
 /// Without those that a running master still reports.
 std::vector<stopped_replica> stopped_replicas_of(const cluster_report& report);
+
+/// "stopped", or why that is not known.
+std::string state_text(const stopped_replica& replica);
 
 /// Its configured brokerId. The name servers know each master as 0.
 std::int64_t replica_id(const broker_report& one, const cluster_report& report);

@@ -133,17 +133,41 @@ std::string json_of(const missing_broker& broker) {
     .str();
 }
 
-std::string json_of(const controller_report& controller) {
+std::string json_of(const stopped_replica& replica) {
+  return json_line{}
+    .text("brokerName", replica.broker.value)
+    .number("member", replica.id)
+    .text("address", replica.address)
+    .text("problem", state_text(replica))
+    .flag("isStopped", replica.is_certain)
+    .str();
+}
+
+std::string json_of(const controller_report& controller,
+                    const std::vector<stopped_replica>& stopped) {
   const auto& [address, status] = controller;
   json_line line;
   line.text("controller", address);
   if (!status) return line.text("problem", status.message()).str();
+  std::vector<std::string> absent;
+  absent.reserve(stopped.size());
+  for (const auto& one : stopped)
+    absent.push_back(json_of(one));
   return line.number("id", status->id)
     .flag("leads", status->leader == status->id)
     .number("term", status->term)
     .raw("masters", json_of(status->reigns))
+    .raw("absentReplicas", json_array(absent))
     .texts("problems", status->problems)
     .str();
+}
+
+json_line replica_line(const broker_info& broker) {
+  json_line line;
+  line.text("brokerName", broker.name.value)
+    .number("brokerId", broker.id)
+    .text("address", broker.address);
+  return line;
 }
 
 json_line queue_line(const message_queue& queue) {

@@ -3,14 +3,14 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <sys/random.h>
 
 #include "messages/codec/base64.hpp"
-#include "messages/remoting/codes.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/changes/access_plans.hpp"
+#include "runtime/cli/change_command.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -24,105 +24,63 @@ namespace {
 using json = nlohmann::json;
 using remoting::request_code;
 
-struct access_options : client_options {
+struct access_options : change_options {
   std::string cluster;
   std::string user;
   std::string password_file;
-  std::string type;
+  std::string type; ///< of a user or a policy
   bool is_super = false;
   bool wants_new_password = false;
   bool disables = false;
   bool enables = false;
+  bool replaces = false;
   std::string resource;
   std::vector<std::string> actions;
   std::vector<std::string> sources;
 };
 
-/// The users of one cluster. Any of its brokers serves them, and passes changes on to the others.
-class cluster_users {
-public:
-  explicit cluster_users(const access_options& options) : cluster_(open(options)) {
-    std::set<std::string> clusters;
-    for (auto& broker : value_or_fail(cluster_.brokers()))
-      if (options.cluster.empty() || broker.cluster.value == options.cluster) {
-        clusters.insert(broker.cluster.value);
-        brokers_.push_back(std::move(broker));
-      }
-    if (brokers_.empty())
-      throw command_failed(exit_code::not_found,
-                           "no broker is registered"
-                             + (options.cluster.empty() ? "" : " in cluster " + options.cluster)
-                             + "; cafmq cluster show lists the brokers");
-    if (clusters.size() > 1)
-      throw command_failed(exit_code::wrong_use,
-                           "each cluster has its own users; name one with --cluster, such as "
-                             + *clusters.begin());
-    std::stable_partition(brokers_.begin(), brokers_.end(),
-                          [](const broker_info& one) { return one.id == 0; });
-  }
+admin open_for_users(const access_options& options) {
+  return admin{client{with_time_for_users(client_settings(options).client), spoken_log()}};
+}
 
-  /// Asks the first broker that can be reached and has users.
-  access_answer ask(request_code code, const std::string& user = {}, const json& body = {},
-                    const std::string& resource = {}) {
-    access_request request{static_cast<std::int32_t>(code),
-                           {{"username", user}, {"resource", resource}}};
-    try {
-      if (!body.is_null()) request.body = body.dump();
-    } catch (const json::exception&) {
-      throw command_failed(exit_code::wrong_use, "passwords and resources must be UTF-8");
-    }
-    auto answer = cluster_.access(brokers_.front(), request);
-    for (std::size_t next = 1; next < brokers_.size() && is_unserved(answer); ++next)
-      if (auto other = cluster_.access(brokers_[next], request); !is_unserved(other))
-        answer = std::move(other);
-    if (answer && answer->code == 0 && !only_reads(code))
-      if (const auto absent = cluster_.absent_masters({.cluster = brokers_.front().cluster.value}))
-        end_with(*absent, "it takes the change from the other brokers when it is back");
-    return value_or_fail(std::move(answer));
+/// Calls `use` with the users, and gives wrong input and unknown names their exit codes.
+template <class Use>
+auto with_users(admin& cluster, const access_options& options, Use use) {
+  try {
+    return use(user_directory{cluster, options.cluster});
+  } catch (const unknown_name& end) {
+    throw command_failed(exit_code::not_found, end.why.sentence);
+  } catch (const refused& end) {
+    if (end.why.code != errc::invalid_parameter) throw;
+    throw command_failed(exit_code::wrong_use, end.why.sentence);
   }
+}
 
-  /// Null for a response without a body.
-  json fetch(request_code code, const std::string& user = {}) {
-    const auto answer = ask(code, user);
-    if (answer.code != 0) throw failure_in(answer);
-    return answer.body.empty() ? json{} : json::parse(answer.body);
-  }
+/// Null for a response without a body. With a `user`, that must exist.
+json fetch_listing(const access_options& options, request_code code, const std::string& user = {}) {
+  auto cluster = open_for_users(options);
+  const auto fetch = [&](const user_directory& users) {
+    if (!user.empty()) users.require(user);
+    return users.fetch(code, user);
+  };
+  const auto body = value_or_fail(result_of([&] { return with_users(cluster, options, fetch); }));
+  return body.empty() ? json{} : json::parse(body);
+}
 
-  void require_user(const std::string& user) {
-    if (fetch(request_code::get_user, user).is_null())
-      throw command_failed(exit_code::not_found,
-                           "there is no user " + user + "; cafmq user list shows the users");
-  }
-
-  static command_failed failure_in(const access_answer& answer) {
-    const bool is_wrong =
-      answer.code == static_cast<std::int32_t>(remoting::response_code::invalid_parameter);
-    return {is_wrong ? exit_code::wrong_use : exit_code::failed, answer.remark};
-  }
-
-private:
-  static admin open(const access_options& options) {
-    // A broker waits for the other brokers before it responds.
-    constexpr std::chrono::milliseconds patience{15'000};
-    auto config = client_settings(options).client;
-    config.mq_client_api_timeout = std::max(config.mq_client_api_timeout, patience);
-    return admin{client{std::move(config), spoken_log()}};
-  }
-
-  static bool only_reads(request_code code) {
-    return code == request_code::get_user || code == request_code::list_users
-           || code == request_code::get_acl || code == request_code::list_acls;
-  }
-
-  static bool is_unserved(const result<access_answer>& answer) {
-    return !answer
-           && (answer.error().code == errc::broker_not_exist
-               || answer.error().code == errc::no_permission);
-  }
-
-  admin cluster_;
-  std::vector<broker_info> brokers_;
-};
+/// `absence`: for a removal, the error if there is nothing to remove.
+template <class Plan>
+exit_code change_users(const access_options& options, Plan plan, const std::string& absence = {}) {
+  auto cluster = open_for_users(options);
+  bool has_effect = true;
+  const auto code = run_change(options, [&] {
+    auto change = with_users(cluster, options, plan);
+    has_effect = !change.plan.steps.empty();
+    return change;
+  });
+  if (code == exit_code::ok && !has_effect && !absence.empty())
+    throw command_failed(exit_code::not_found, absence);
+  return code;
+}
 
 std::string random_password() {
   std::array<char, 24> bytes{};
@@ -142,34 +100,19 @@ std::string password_in(const std::string& file) {
   return text;
 }
 
-/// Prints what happened. `password` is one that this command has generated.
-exit_code report(const access_options& options, const access_answer& answer, const char* what,
-                 const std::string& password = {}) {
-  const bool may_be_applied =
-    answer.code == static_cast<std::int32_t>(remoting::response_code::system_error);
-  if (may_be_applied && !password.empty())
-    throw command_failed(exit_code::failed,
-                         answer.remark + "; the generated password was " + password
-                           + " (give it with --password-file when you repeat the command)");
-  if (answer.code != 0) throw cluster_users::failure_in(answer);
-  if (options.json) {
-    json_line line;
-    line.text("username", options.user).text("change", what);
-    if (!password.empty()) line.text("password", password);
-    print(line.str() + "\n");
-  } else {
-    print("user " + options.user + ": " + what + "\n"
-          + (password.empty() ? "" : "password, shown only now: " + password + "\n"));
-  }
-  if (answer.remark.empty()) return exit_code::ok;
-  throw command_failed(exit_code::failed, answer.remark);
+/// Before the plan, because standard input can be read only once.
+user_alteration with_password(const access_options& options, bool generates) {
+  user_alteration wanted{.name = options.user, .shows_password = generates};
+  if (generates) wanted.password = random_password();
+  if (!options.password_file.empty()) wanted.password = password_in(options.password_file);
+  return wanted;
 }
 
 // -- users ------------------------------------------------------------------------------------
 
 exit_code list_users(const access_options& options) {
   text_table table{{"user", "type", "status"}};
-  for (const auto& one : cluster_users{options}.fetch(request_code::list_users)) {
+  for (const auto& one : fetch_listing(options, request_code::list_users)) {
     const auto name = one.value("username", ""), type = one.value("userType", ""),
                status = one.value("userStatus", "");
     if (options.json)
@@ -183,38 +126,26 @@ exit_code list_users(const access_options& options) {
 }
 
 exit_code create_user(const access_options& options) {
-  const auto generated = options.password_file.empty() ? random_password() : std::string{};
-  const json body{{"password", generated.empty() ? password_in(options.password_file) : generated},
-                  {"userType", options.is_super ? "Super" : "Normal"}};
-  return report(options, cluster_users{options}.ask(request_code::create_user, options.user, body),
-                "created", generated);
+  auto wanted = with_password(options, options.password_file.empty());
+  wanted.is_super = options.is_super;
+  return change_users(options,
+                      [&](const auto& users) { return plan_user_creation(users, wanted); });
 }
 
 exit_code update_user(const access_options& options) {
-  const auto generated = options.wants_new_password ? random_password() : std::string{};
-  json body;
-  if (!generated.empty()) body["password"] = generated;
-  if (!options.password_file.empty()) body["password"] = password_in(options.password_file);
-  if (!options.type.empty()) body["userType"] = options.type;
-  if (options.disables || options.enables)
-    body["userStatus"] = options.enables ? "enable" : "disable";
-  if (body.is_null())
+  auto wanted = with_password(options, options.wants_new_password);
+  if (!options.type.empty()) wanted.is_super = options.type == "super";
+  if (options.disables || options.enables) wanted.is_enabled = options.enables;
+  if (!wanted.password && !wanted.is_super && !wanted.is_enabled)
     throw command_failed(exit_code::wrong_use,
                          "specify what to change; see cafmq user update --help");
-  cluster_users users{options};
-  users.require_user(options.user);
-  return report(options, users.ask(request_code::update_user, options.user, body), "updated",
-                generated);
+  return change_users(options, [&](const auto& users) { return plan_user_update(users, wanted); });
 }
 
-/// Also a deletion that has nothing to delete is sent: it confirms an earlier one.
 exit_code delete_user(const access_options& options) {
-  cluster_users users{options};
-  const bool existed = !users.fetch(request_code::get_user, options.user).is_null();
-  const auto answer = users.ask(request_code::delete_user, options.user);
-  if (!existed && answer.code == 0)
-    throw command_failed(exit_code::not_found, "there is no user " + options.user);
-  return report(options, answer, "deleted");
+  return change_users(
+    options, [&](const auto& users) { return plan_user_deletion(users, options.user); },
+    "there is no user " + options.user);
 }
 
 // -- policies ---------------------------------------------------------------------------------
@@ -241,11 +172,9 @@ std::vector<json> entries_in(const json& acl) {
 }
 
 exit_code list_policies(const access_options& options) {
-  cluster_users users{options};
-  if (!options.user.empty()) users.require_user(options.user);
   const auto all = options.user.empty()
-                     ? users.fetch(request_code::list_acls)
-                     : json::array({users.fetch(request_code::get_acl, options.user)});
+                     ? fetch_listing(options, request_code::list_acls)
+                     : json::array({fetch_listing(options, request_code::get_acl, options.user)});
   text_table table{{"user", "resource", "decision", "actions", "from", "type"}};
   for (const auto& acl : all)
     for (const auto& one : entries_in(acl)) {
@@ -259,30 +188,20 @@ exit_code list_policies(const access_options& options) {
   return exit_code::ok;
 }
 
-exit_code set_policy(const access_options& options, const char* decision) {
-  const json entry{{"resource", options.resource},
-                   {"actions", options.actions},
-                   {"sourceIps", options.sources},
-                   {"decision", decision}};
-  const json policy{{"policyType", "Custom"}, {"entries", json::array({entry})}};
-  cluster_users users{options};
-  users.require_user(options.user);
-  return report(
-    options,
-    users.ask(request_code::update_acl, options.user, json{{"policies", json::array({policy})}}),
-    "policy set");
+exit_code set_policy(const access_options& options, bool allows) {
+  const policy_alteration wanted{options.user,    options.resource, options.actions,
+                                 options.sources, allows,           options.replaces};
+  return change_users(options, [&](const auto& users) { return plan_policy(users, wanted); });
 }
 
 exit_code remove_policy(const access_options& options) {
-  cluster_users users{options};
-  users.require_user(options.user);
-  const auto before = users.fetch(request_code::get_acl, options.user);
-  const auto answer = users.ask(request_code::delete_acl, options.user, {}, options.resource);
-  if (answer.code == 0 && users.fetch(request_code::get_acl, options.user) == before)
-    throw command_failed(exit_code::not_found, "user " + options.user + " has no policy for "
-                                                 + options.resource
-                                                 + "; cafmq acl list shows the policies");
-  return report(options, answer, "policy removed");
+  return change_users(
+    options,
+    [&](const auto& users) {
+      return plan_policy_removal(users, options.user, options.resource, options.type);
+    },
+    "user " + options.user + " has no policy for " + options.resource
+      + "; cafmq acl list shows the policies");
 }
 
 /// Adds the subcommands of one noun, which share their options.
@@ -293,12 +212,8 @@ public:
     noun_->require_subcommand(1);
   }
 
-  CLI::App* add(const char* name, const char* about, exit_code (*run)(const access_options&)) {
-    auto* command = noun_->add_subcommand(name, about);
-    command->callback([&chosen = chosen_, values = options, run] {
-      chosen = [values, run] { return run(*values); };
-    });
-    command->add_option("--cluster", options->cluster, "The cluster, if there are several");
+  CLI::App* add_view(const char* name, const char* about, exit_code (*run)(const access_options&)) {
+    auto* command = add(name, about, run);
     add_client_options(*command, *options);
     return command;
   }
@@ -306,6 +221,7 @@ public:
   CLI::App* add_for_user(const char* name, const char* about,
                          exit_code (*run)(const access_options&)) {
     auto* command = add(name, about, run);
+    add_change_options(*command, *options);
     command->add_option("USER", options->user, "The user's name, which is its access key")
       ->required();
     return command;
@@ -314,6 +230,15 @@ public:
   std::shared_ptr<access_options> options = std::make_shared<access_options>();
 
 private:
+  CLI::App* add(const char* name, const char* about, exit_code (*run)(const access_options&)) {
+    auto* command = noun_->add_subcommand(name, about);
+    command->callback([&chosen = chosen_, values = options, run] {
+      chosen = [values, run] { return run(*values); };
+    });
+    command->add_option("--cluster", options->cluster, "The cluster, if there are several");
+    return command;
+  }
+
   CLI::App* noun_;
   action& chosen_;
 };
@@ -329,17 +254,18 @@ void add_user_commands(CLI::App& app, action& chosen) {
   constexpr const char* password_help = "Read the password from this file; - is standard input";
   command_group group{app, chosen, "user", "Users of a cluster: list, create, update, delete"};
   auto& options = *group.options;
-  group.add("list", "List the users, without their passwords", list_users);
+  group.add_view("list", "List the users, without their passwords", list_users);
   auto* create = group.add_for_user("create", "Create a user on all brokers", create_user);
   create->add_flag("--super", options.is_super, "Create a super user, who has all permissions");
   create->add_option("--password-file", options.password_file, password_help);
-  create->footer("Without --password-file it generates a password and prints it once.");
+  create->footer("Without --password-file it generates a password and prints it once. With the "
+                 "same password and type, the command can be repeated.");
   auto* update = group.add_for_user("update", "Change a password, type or status", update_user);
   auto* file = update->add_option("--password-file", options.password_file, password_help);
   update->add_flag("--new-password", options.wants_new_password, "Generate and print a password")
     ->excludes(file);
   update->add_option("--type", options.type, "A super user has all permissions")
-    ->check(CLI::IsMember({"super", "normal"}, CLI::ignore_case));
+    ->transform(CLI::IsMember({"super", "normal"}, CLI::ignore_case));
   auto* disable = update->add_flag("--disable", options.disables, "Refuse the user's requests");
   update->add_flag("--enable", options.enables, "Accept the user's requests again")
     ->excludes(disable);
@@ -352,13 +278,13 @@ void add_acl_commands(CLI::App& app, action& chosen) {
     "Topic:NAME, Group:NAME, Cluster:NAME or *; a name may end with *";
   command_group group{app, chosen, "acl", "Policies of users: list, allow, deny, remove"};
   auto& options = *group.options;
-  group.add("list", "List the policies", list_policies)
+  group.add_view("list", "List the policies", list_policies)
     ->add_option("USER", options.user, "Only those of this user");
   for (auto* command :
        {group.add_for_user("allow", "Allow actions on a resource",
-                           [](const access_options& with) { return set_policy(with, "Allow"); }),
+                           [](const access_options& with) { return set_policy(with, true); }),
         group.add_for_user("deny", "Deny actions on a resource",
-                           [](const access_options& with) { return set_policy(with, "Deny"); })}) {
+                           [](const access_options& with) { return set_policy(with, false); })}) {
     command->add_option("RESOURCE", options.resource, resource_help)->required();
     command
       ->add_option("ACTIONS", options.actions,
@@ -368,12 +294,16 @@ void add_acl_commands(CLI::App& app, action& chosen) {
     command->add_option("--from", options.sources, "Only from this address or network; repeatable")
       ->allow_extra_args(false)
       ->check(not_empty);
-    command->footer("It replaces the user's policy for the same resource, as in RocketMQ.");
+    command->add_flag("--replace", options.replaces,
+                      "Also remove the other actions from the user's policy for this resource");
+    command->footer(
+      "The other actions in the user's policy for this resource stay. If they have "
+      "another decision or other addresses, the command is refused without --replace.");
   }
-  group.add_for_user("remove", "Remove the policy for a resource", remove_policy)
-    ->add_option("RESOURCE", options.resource, resource_help)
-    ->required()
-    ->check(not_empty);
+  auto* remove = group.add_for_user("remove", "Remove the policy for a resource", remove_policy);
+  remove->add_option("RESOURCE", options.resource, resource_help)->required()->check(not_empty);
+  remove->add_option("--type", options.type, "Only the policy of this type, as acl list shows it")
+    ->check(CLI::IsMember({"custom", "default"}, CLI::ignore_case));
 }
 
 } // namespace cafmq::program

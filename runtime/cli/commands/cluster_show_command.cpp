@@ -57,6 +57,13 @@ std::string table_of(const cluster_report& report) {
     row.push_back(missing_text(broker.missing_ms));
     table.add(std::move(row));
   }
+  for (const auto& replica : stopped_replicas_of(report)) {
+    std::vector<std::string> row{"", replica.broker.value, std::to_string(replica.id),
+                                 replica.address};
+    row.resize(columns - 1);
+    row.push_back(state_text(replica));
+    table.add(std::move(row));
+  }
   return table.render();
 }
 
@@ -68,6 +75,10 @@ std::string advice_for(const cluster_report& report) {
   std::string text;
   for (const auto& problem : problems_of(report))
     text += printable_line(problem) + "\n";
+  if (!report.missing.empty() && std::ranges::none_of(report.brokers, [](const auto& one) {
+        return one.status.has_value();
+      }))
+    text += "no broker responds, so the controllers and any other replicas are unknown\n";
   return text;
 }
 
@@ -85,16 +96,15 @@ std::string text_of(const cluster_report& report) {
 exit_code show_cluster(const show_options& options) {
   auto cluster = open_admin(options);
   const auto report = value_or_fail(look_at(cluster));
-  const auto print_all = [](const auto& parts) {
-    for (const auto& part : parts)
-      print(json_of(part) + "\n");
-  };
   if (options.json) {
     const auto servers = name_servers_of(report);
     for (const auto& one : report.brokers)
       print(json_of(one, servers) + "\n");
-    print_all(report.missing);
-    print_all(report.controllers);
+    for (const auto& one : report.missing)
+      print(json_of(one) + "\n");
+    const auto stopped = stopped_replicas_of(report);
+    for (const auto& one : report.controllers)
+      print(json_of(one, stopped) + "\n");
     for (const auto& one : report.sites)
       if (!one.role.is_active) print(json_of(one) + "\n");
   } else {

@@ -1,42 +1,22 @@
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <memory>
 
-#include "runtime/cli/command.hpp"
-#include "runtime/format/json_line.hpp"
-#include "runtime/format/table.hpp"
+#include "runtime/admin/changes/replica_plans.hpp"
+#include "runtime/cli/change_command.hpp"
 
 namespace cafmq::program {
 
 namespace {
 
-struct controller_options : client_options {
+struct controller_options : change_options {
   std::vector<std::string> added;
   std::vector<std::string> removed;
 };
 
 exit_code change_controller_set(const controller_options& options) {
-  const auto now =
-    value_or_fail(open_admin(options).change_controllers(options.added, options.removed));
-  text_table table{{"controller", "address"}};
-  for (const auto& one : now.members) {
-    table.add({std::to_string(one.id), one.address});
-    if (options.json)
-      print(json_line{}
-              .number("controllerId", one.id)
-              .text("address", one.address)
-              .number("generation", now.generation)
-              .str()
-            + "\n");
-  }
-  if (!options.json)
-    print(table.render() + (options.removed.empty() ? "" : "Removed controllers can be stopped. ")
-          + "Running brokers have stored this set; write it into broker.controllerAddr for new "
-            "ones.\n");
-  if (now.members.size() % 2 == 0)
-    std::fputs("cafmq: an even number of controllers tolerates no more failures than one fewer\n",
-               stderr);
-  return exit_code::ok;
+  auto cluster = open_admin(options);
+  return run_change(
+    options, [&] { return plan_controller_change(cluster, options.added, options.removed); });
 }
 
 } // namespace
@@ -66,7 +46,7 @@ void add_controller_commands(CLI::App& cluster, action& chosen) {
   remove->add_option("ADDRESS", options->removed, "HOST:PORT of each")->required();
 
   for (auto* command : {add, replace, remove}) {
-    add_client_options(*command, *options);
+    add_change_options(*command, *options);
     command->footer("A majority of the current controllers and all of the new set must be running. "
                     "The command can be repeated.");
     command->callback(

@@ -201,9 +201,15 @@ std::vector<symptom> look_at_cluster(const client_config& config) {
   // With no broker to ask, as in a standby site whose active one is lost, there is much to report.
   if (!seen.report.brokers.empty() || (seen.report.sites.empty() && !seen.report.missing.empty()))
     seen.groups = value_or_fail(cluster.groups());
-  if (auto counts = cluster.dead_letter_counts()) seen.dead_letters = std::move(counts->groups);
+  const auto counts = cluster.dead_letter_counts();
+  if (counts) seen.dead_letters = counts->groups;
   seen.transactions = transactions_to_examine(cluster, seen.report);
   auto found = examine(seen);
+  for (const auto& one : seen.groups.unreachable)
+    found.push_back({weight::note, "the groups, dead letters and transactions of broker "
+                                     + one.broker.value + " were not checked: " + one.problem});
+  if (!counts && !seen.report.brokers.empty())
+    found.push_back({weight::note, "the dead letters were not checked: " + counts.message()});
   std::ranges::copy(check_client_addresses(link, seen.report), std::back_inserter(found));
   if (std::ranges::count(found, health_state::disk_filling, &symptom::state) > 0)
     if (auto text = largest_topics_text(link); !text.empty())

@@ -3,9 +3,9 @@
 import {ask} from './ask.js';
 import * as changes from './changes.js';
 import {chart, flows} from './charts.js';
-import {change} from './dialog.js';
+import {change, may} from './dialog.js';
 import {h} from './draw.js';
-import {choice, facts, figures, heading, section, sectionWith, table, tag} from './parts.js';
+import {choice, empty, facts, figures, heading, section, sectionWith, sentence, table, tag} from './parts.js';
 import {membersOf, namesOf, picture} from './picture.js';
 import {here, link} from './route.js';
 import {ago, at, bytes, count, counted, duration, milliseconds, rate} from './text.js';
@@ -26,10 +26,10 @@ async function lookAtCluster() {
 
 function measure(seen) {
   const seconds = (seen.at - last.at) / 1000;
+  speeds.clear();
   for (const one of seen.brokers) {
     const before = last.brokers.find(({address}) => address === one.address);
-    if (before?.startedAt !== one.startedAt || one.startedAt === undefined) speeds.delete(one.address);
-    else
+    if (one.startedAt !== undefined && before?.startedAt === one.startedAt)
       speeds.set(one.address, {
         in: (one.messagesIn - before.messagesIn) / seconds,
         out: (one.messagesOut - before.messagesOut) / seconds,
@@ -62,15 +62,13 @@ function findings({findings: list, findingCounts: counts}) {
   );
 }
 
-const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}${text.endsWith('.') ? '' : '.'}`;
-
 function verdict({findingCounts: {trouble, risk}}) {
   if (trouble > 0) return [h('span', {class: 'bad'}, '▲ '), counted(trouble, 'problem')];
   if (risk > 0) return [h('span', {class: 'warn'}, '◆ '), `Running, with ${counted(risk, 'risk')}`];
   return [h('span', {class: 'good'}, '✓ '), 'No problems found'];
 }
 
-function charts() {
+function charts(isKnown) {
   const times = activities.map((one) => one.at);
   const now = activities.at(-1) ?? {in: 0, out: 0, half: 0, worst: 0};
   const most = here().fields.span === '60' ? 60 : 10;
@@ -78,7 +76,7 @@ function charts() {
     name,
     colour,
     dash,
-    now: text(now[field]),
+    now: isKnown ? text(now[field]) : 'unknown',
     values: activities.map((one) => one[field]),
   });
   const perSecond = (value) => `${rate(value)}/s`;
@@ -118,12 +116,50 @@ const events = ({events: all}) =>
       ),
   );
 
+/// Why a replica reports nothing; empty: it does.
+function absenceOf(one) {
+  if (one.missingMs !== undefined) return 'missing';
+  if (one.isStopped !== undefined) return one.isStopped ? 'stopped' : 'unknown';
+  return one.problem ? 'silent' : '';
+}
+
+const controllers = ({controllers: rows}) =>
+  table({
+    label: 'Controllers',
+    isStacked: true,
+    rows,
+    keyOf: ({controller}) => controller,
+    columns: [
+      {title: 'Controller', is: 'main', cell: ({controller}) => controller},
+      {title: 'State', cell: (one) => (one.problem ? tag('bad', 'silent') : one.leads ? 'leader' : 'follower')},
+      may.administer && {
+        title: '',
+        cell: ({controller}) =>
+          h(
+            'span',
+            {class: 'actions'},
+            change('Replace', () => changes.replaceController(controller)),
+            change('Remove', () => changes.removeController(controller), 'danger'),
+          ),
+      },
+    ].filter(Boolean),
+  });
+
+function overview(cluster, answering) {
+  const all = membersOf(cluster);
+  const version = `version ${cluster.version} (${cluster.commit})`;
+  if (all.length === 0) return `No broker is registered, ${version}`;
+  const name = all.find((one) => one.cluster)?.cluster ?? 'The cluster';
+  return `${name}: ${answering} of ${counted(all.length, 'broker')} answer, ${version}`;
+}
+
 function brokers(cluster) {
   const rows = namesOf(cluster).flatMap(({master, others}) => [master, ...others].filter(Boolean));
   return table({
     label: 'Brokers',
     rows,
-    keyOf: (one) => `${one.brokerName} ${one.address}`,
+    keyOf: (one) => `${one.brokerName} ${one.member} ${one.address}`,
+    nothing: empty('No broker is registered.'),
     columns: [
       {
         title: 'Broker',
@@ -131,11 +167,7 @@ function brokers(cluster) {
         cell: (one) =>
           h('a', {href: link('broker', {address: one.address})}, `${one.brokerName} ${one.member ?? one.brokerId}`),
       },
-      {
-        title: 'State',
-        cell: (one) =>
-          one.missingMs !== undefined ? tag('bad', 'missing') : one.problem ? tag('bad', 'silent') : one.duty,
-      },
+      {title: 'State', cell: (one) => (absenceOf(one) ? tag('bad', absenceOf(one)) : one.duty)},
       {title: 'Address', is: 'wide', cell: (one) => one.address},
       {title: 'In/s', is: 'number', cell: (one) => rateOf(one, 'in')},
       {title: 'Out/s', is: 'number', cell: (one) => rateOf(one, 'out')},
@@ -151,7 +183,7 @@ function brokers(cluster) {
   });
 }
 
-const rateOf = ({address}, field) => (speeds.has(address) ? rate(speeds.get(address)[field]) : '');
+const rateOf = ({address}, field) => (speeds.has(address) ? rate(speeds.get(address)[field]) : '–');
 
 let pictureWidth = 320; // a drawing has no lines that break by themselves
 
@@ -166,15 +198,8 @@ export const clusterPage = {
   load: lookAtCluster,
   draw(cluster) {
     const answering = cluster.brokers.filter(({problem}) => !problem).length;
-    const all = membersOf(cluster).length;
     return [
-      heading(
-        verdict(cluster),
-        `${cluster.brokers[0]?.cluster ?? 'No broker yet'}: ${answering} of ${counted(
-          all,
-          'broker',
-        )} answer, version ${cluster.version} (${cluster.commit})`,
-      ),
+      heading(verdict(cluster), overview(cluster, answering)),
       findings(cluster),
       h(
         'div',
@@ -185,9 +210,11 @@ export const clusterPage = {
       sectionWith(
         'Traffic',
         choice('Time', 'span', ['10 minutes', ''], ['an hour', '60']),
-        h('div', {class: 'charts'}, charts()),
+        h('div', {class: 'charts'}, charts(answering > 0)),
       ),
       section('Brokers', brokers(cluster)),
+      cluster.controllers.length > 0 &&
+        sectionWith('Controllers', may.administer && change('Add', changes.addController), controllers(cluster)),
     ];
   },
 };
@@ -199,20 +226,20 @@ export const brokerPage = {
   load: lookAtCluster,
   draw(cluster, {address}) {
     const one = byAddress(cluster, address);
-    if (!one) return [heading(`Broker ${address}`, 'It has left the cluster.')];
+    if (!one) return [heading(`Broker ${address}`, 'The cluster knows no replica at this address.')];
     const number = one.member ?? one.brokerId;
     const title = `${one.brokerName} ${number}`;
-    if (one.problem || one.missingMs !== undefined) return silentBroker(one, title);
+    if (absenceOf(one)) return absentBroker(cluster, one, title);
     const isElected = cluster.controllers.length > 0 && one.duty === 'slave';
     const hasOthers = membersOf(cluster).some(({brokerName}) => brokerName !== one.brokerName);
     const tier = cluster.tiers?.find(({brokerName}) => brokerName === one.brokerName);
-    const speed = speeds.get(address) ?? {in: 0, out: 0};
+    const speed = speeds.get(address);
     return [
       heading(
         title,
         `${one.duty} at ${address}`,
-        isElected && change('Make it the master', changes.promote(one.brokerName, number)),
-        one.duty === 'master' && hasOthers && change('Drain it', changes.drain(one.brokerName)),
+        may.administer && isElected && change('Make it the master', changes.promote(one.brokerName, number)),
+        may.administer && one.duty === 'master' && hasOthers && change('Drain it', changes.drain(one.brokerName)),
         h('a', {class: 'button', href: link('settings', {broker: address})}, 'Settings'),
       ),
       one.problems.map((problem) => h('p', {class: 'notice bad', key: problem}, sentence(problem))),
@@ -220,14 +247,14 @@ export const brokerPage = {
         one.duty === 'master' &&
         h('p', {class: 'notice bad'}, `It is not accepting messages: ${one.refusal}`),
       figures(
-        ['In', `${rate(speed.in)}/s`],
-        ['Out', `${rate(speed.out)}/s`],
+        ['In', speed ? `${rate(speed.in)}/s` : '–'],
+        ['Out', speed ? `${rate(speed.out)}/s` : '–'],
         ['Topics', count(one.topics)],
         ['Groups', count(one.groups)],
         ['Memory', bytes(one.memoryBytes)],
         one.diskUsedPercent > 0 && ['Disk', `${one.diskUsedPercent} %`],
       ),
-      flows(address, cluster.at, speed),
+      speed && flows(address, cluster.at, speed),
       one.slaves.length > 0 && section('Slaves', slaves(one)),
       section(
         'More',
@@ -254,20 +281,30 @@ export const brokerPage = {
   },
 };
 
-const silentBroker = (one, title) => [
-  heading(
-    title,
-    one.address,
-    one.missingMs !== undefined && !one.isAwaited && change('Forget it', changes.forget(one.brokerName), 'danger'),
-  ),
-  h(
-    'p',
-    {class: 'notice bad'},
-    one.missingMs === undefined
-      ? sentence(one.problem)
-      : `It has been missing for ${duration(one.missingMs)}. Start it again with the same store: nothing is lost.`,
-  ),
-];
+function absentBroker(cluster, one, title) {
+  const isGone = (replica) => replica.missingMs !== undefined || replica.isStopped !== undefined;
+  const replicas = membersOf(cluster).filter(({brokerName}) => brokerName === one.brokerName);
+  return [
+    heading(
+      title,
+      one.address,
+      may.administer && [
+        isGone(one) && one.address && change('Forget it', () => changes.forgetReplica(one), 'danger'),
+        replicas.length > 1 &&
+          replicas.every(isGone) &&
+          change(`Forget ${one.brokerName}`, () => changes.forgetBroker(one.brokerName), 'danger'),
+      ],
+    ),
+    h(
+      'p',
+      {class: 'notice bad'},
+      isGone(one)
+        ? `It is ${one.problem ?? `missing for ${duration(one.missingMs)}`}. ` +
+            'Start it again with the same store: nothing is lost.'
+        : sentence(one.problem),
+    ),
+  ];
+}
 
 const slaves = ({slaves: list}) =>
   table({

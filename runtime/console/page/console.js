@@ -3,11 +3,11 @@
 import {ask} from './ask.js';
 import {brokerPage, clusterPage} from './cluster.js';
 import {may, openDialog} from './dialog.js';
-import {draw, h} from './draw.js';
+import {draw, h, restoreFields} from './draw.js';
 import {groupPage, groupsPage} from './groups.js';
 import {messagesPage} from './message_search.js';
 import {deadLettersPage, messagePage} from './messages.js';
-import {empty, heading} from './parts.js';
+import {empty, heading, sentence} from './parts.js';
 import {here, link} from './route.js';
 import {timersPage} from './scheduled.js';
 import {startSearch} from './search.js';
@@ -60,12 +60,14 @@ let turn = 0; // of the latest question: earlier ones come too late
 let timer = 0;
 let silentSince = 0;
 
+const pageNamed = (name) => (Object.hasOwn(pages, name) ? pages[name] : undefined);
+
 async function refresh() {
   clearTimeout(timer);
   if (document.hidden) return;
   const own = ++turn;
   const {page, fields} = here();
-  const wanted = pages[page];
+  const wanted = pageNamed(page);
   try {
     const answer = wanted ? await wanted.load(fields) : null;
     if (own !== turn) return;
@@ -80,22 +82,26 @@ async function refresh() {
   timer = setTimeout(refresh, silentSince ? usualWait : (wanted?.every ?? usualWait));
 }
 
-/// The last answer stays to be read, unless the node says that there is no such thing.
+/// The node has responded, and refuses the request. Any other status is an outage.
+const refusals = {
+  400: '',
+  401: 'Reload the page to log in again.',
+  403: 'The cluster is not affected. Ask for the permission, or log in as another user.',
+  404: '',
+};
+
+/// During an outage, the last answer stays to be read.
 function showProblem(problem, page, fields) {
   if (problem.status === undefined) console.error(problem);
-  const isFinal = problem.status === 404 || problem.status === 400;
+  const isFinal = problem.status in refusals;
   setSilence(isFinal ? null : problem.message);
   const isNew = shown.page !== page || JSON.stringify(shown.fields) !== JSON.stringify(fields);
-  if (!isFinal && !isNew) return;
+  if (!isFinal && !isNew && shown.answer !== undefined) return;
   shown = {...shown, answer: undefined, page, fields};
-  draw(
-    main,
-    heading(pages[page].title(fields)),
-    isFinal ? empty(sentence(problem.message)) : empty('There is nothing to show until the node responds.'),
-  );
+  const advice = isFinal ? refusals[problem.status] : 'What this page would show is unknown.';
+  draw(main, heading(pageNamed(page).title(fields)), empty(sentence(problem.message), ...(advice ? [advice] : [])));
+  settle(pageNamed(page).title(fields));
 }
-
-const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}${text.endsWith('.') ? '' : '.'}`;
 
 function setSilence(why) {
   if (!why && silentSince) learnQuietly(); // the node may have been upgraded
@@ -111,7 +117,7 @@ function setSilence(why) {
 
 function drawPage() {
   const {page, fields, answer} = shown;
-  const wanted = pages[page];
+  const wanted = pageNamed(page);
   if (answer === undefined) return;
   draw(
     main,
@@ -119,7 +125,15 @@ function drawPage() {
       ? wanted.draw(answer, fields)
       : [heading('There is no such page'), empty('The address may be old.', h('a', {href: '#/'}, 'To the cluster'))],
   );
-  document.title = `${wanted?.title(fields) ?? 'Not found'} · CafMQ`;
+  settle(wanted?.title(fields) ?? 'Not found');
+}
+
+/// What follows the first drawing after a navigation.
+function settle(title) {
+  document.title = `${title} · CafMQ`;
+  if (shown.address !== link(shown.page, shown.fields)) return; // the previous page was drawn again
+  if (shown.hasStaleFields) restoreFields(main);
+  shown.hasStaleFields = false;
   if (shown.isFresh) {
     shown.isFresh = false;
     window.scrollTo(0, 0);
@@ -150,10 +164,20 @@ function openMenu(isOpen) {
   document.body.classList.toggle('menu-open', isOpen);
 }
 
-/// Another page, or the same with other fields.
-function arrive() {
-  const isOther = here().page !== shown.page || here().page === 'group' || here().page === 'message';
-  shown = {...shown, address: location.hash, isFresh: isOther, focuses: shown.page !== undefined};
+/// These fields say what a page is about; the others only narrow or sort it.
+const subjectOf = ({page, fields = {}}) =>
+  JSON.stringify([page, fields.group, fields.address, fields.id, page === 'topic' && fields.topic]);
+
+/// Another page, or the same with other fields. `refine` sends a plain event, because somebody is typing.
+function arrive(event) {
+  const now = here();
+  shown = {
+    ...shown,
+    address: link(now.page, now.fields),
+    isFresh: subjectOf(now) !== subjectOf(shown),
+    focuses: shown.page !== undefined,
+    hasStaleFields: event instanceof HashChangeEvent,
+  };
   openMenu(false);
   drawMenu();
   refresh();
@@ -189,6 +213,10 @@ let isAfterG = false;
 
 function onKey(event) {
   const isTyping = event.target.closest('input, textarea, select, dialog');
+  if (event.key === 'Escape' && !isTyping && document.body.classList.contains('menu-open')) {
+    openMenu(false);
+    menuButton.focus();
+  }
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   const target = isAfterG && menu.find(([, , key]) => key === event.key);
   isAfterG = event.key === 'g' && !target;
@@ -206,7 +234,8 @@ async function learnSelf() {
   const self = await ask('self');
   if (version && self.version !== version && !document.querySelector('dialog')) return location.reload();
   version = self.version;
-  may.change = self.mayChange;
+  Object.assign(may, {change: self.mayChange, administer: self.mayAdminister});
+  document.getElementById('read-only').hidden = self.mayChange;
   drawPage();
 }
 
@@ -215,6 +244,8 @@ const learnQuietly = () => learnSelf().catch(() => {});
 
 startSearch();
 learnQuietly();
+setInterval(() => document.hidden || learnQuietly(), 30_000); // permissions change
+main.addEventListener('input', () => (shown.hasStaleFields = false));
 menuButton.onclick = () => openMenu(menuButton.getAttribute('aria-expanded') !== 'true');
 document.querySelector('.skip').onclick = (event) => {
   event.preventDefault(); // the address says which page this is

@@ -21,6 +21,16 @@ export function draw(parent, ...children) {
   if (active !== document.activeElement && active?.isConnected) active.focus({preventScroll: true});
 }
 
+/// Makes the fields below `parent` show the values that they were drawn with, whatever was typed since.
+export function restoreFields(parent) {
+  for (const field of parent.querySelectorAll('input, textarea, select')) {
+    const given = field[described]?.given ?? {};
+    if (field.type === 'checkbox') field.checked = Boolean(given.checked);
+    else if (field.type !== 'radio' && ('value' in given || field.tagName !== 'SELECT'))
+      field.value = given.value ?? '';
+  }
+}
+
 function visible(children) {
   return children.flat(Infinity).filter((one) => one !== null && one !== undefined && one !== false && one !== '');
 }

@@ -2,7 +2,7 @@
 
 import {h} from './draw.js';
 import {here, link, linkHere, refine} from './route.js';
-import {count} from './text.js';
+import {count, counted} from './text.js';
 
 const marks = {bad: '▲', warn: '◆', good: '✓', plain: ''};
 
@@ -56,19 +56,33 @@ export const facts = (list) =>
 export const empty = (what, ...next) =>
   h('div', {class: 'empty'}, h('p', null, what), next.length > 0 && h('p', {class: 'soft'}, next));
 
+/// In place of `empty`, when some brokers could not be asked. `what`: "groups".
+export const unknown = (what) => empty(`The ${what} are unknown, because not all brokers respond.`);
+
+/// How many there are, or at least. `problems`: as for `lacking`.
+export function totalText(total, noun, problems) {
+  if (problems.length === 0) return counted(total, noun);
+  return total === 0 ? 'an unknown number' : `at least ${counted(total, noun)}`;
+}
+
+/// With a capital letter and a full stop.
+export const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}${text.endsWith('.') ? '' : '.'}`;
+
 /// Says that a page lacks what some brokers have, since they do not answer. `problems`: a sentence for each.
 export const lacking = (problems, what) =>
   problems.map((problem) => h('p', {class: 'notice bad', key: problem}, `${problem}; its ${what} are not listed.`));
 
 /// `columns`: {title, cell(row), is: 'number' | 'wide' | 'main', sort}. `sort` is what the address says when
 /// the table is sorted by it; '' is the usual order. `keyOf` names a row.
-/// `isStacked`: on a phone each row is a card.
+/// On a small screen, each `wide` cell gets a line below its row. `isStacked`: on a phone each row is a card.
 export function table({label, columns, rows, keyOf, nothing, isStacked}) {
   if (rows.length === 0) return nothing ?? empty('Nothing here.');
   const sorted = here().fields.sort ?? '';
+  const narrow = columns.filter(({is}) => !is?.includes('wide')).length;
+  const kind = ['table', isStacked && 'stacked', narrow < columns.length && 'folded'].filter(Boolean).join(' ');
   return h(
     'div',
-    {class: isStacked ? 'table stacked' : 'table', key: label, tabindex: '-1'},
+    {class: kind, key: label, tabindex: '-1', style: {'--narrow-columns': narrow}},
     h(
       'table',
       null,
@@ -90,8 +104,8 @@ export function table({label, columns, rows, keyOf, nothing, isStacked}) {
             'tr',
             {key: keyOf(row), class: row.rowClass},
             columns.map(({is, cell, title}) => {
-              const kind = {class: is, 'data-title': title};
-              return is?.includes('main') ? h('th', {scope: 'row', ...kind}, cell(row)) : h('td', kind, cell(row));
+              const given = {class: is, 'data-title': title};
+              return is?.includes('main') ? h('th', {scope: 'row', ...given}, cell(row)) : h('td', given, cell(row));
             }),
           ),
         ),

@@ -13,6 +13,7 @@ const fitting = (text, width) => {
 /// How a member is: [kind, words].
 function stateOf(one, copy) {
   if (one.missingMs !== undefined) return ['bad', `missing for ${duration(one.missingMs)}`];
+  if (one.isStopped !== undefined) return ['bad', one.isStopped ? 'stopped' : 'unknown'];
   if (one.problem) return ['bad', 'not responding'];
   if (one.duty === 'master') return one.acceptsMessages ? ['good', 'accepting messages'] : ['bad', 'refusing messages'];
   if (one.duty === 'slave') {
@@ -23,13 +24,13 @@ function stateOf(one, copy) {
   return ['warn', one.duty];
 }
 
-/// All brokers. Some are known from their master only, which waits for them.
-export function membersOf({brokers, missing}) {
-  const all = [...brokers, ...missing];
+/// All brokers. Some are known only to the controllers, or to their master, which waits for them.
+export function membersOf({brokers, missing, stopped}) {
+  const all = [...brokers, ...missing, ...stopped];
   const known = new Set(all.map(({address}) => address));
   for (const {brokerName, slaves = []} of brokers)
     for (const {address, member, silentMs, inSync} of slaves)
-      if (!inSync && !known.has(address)) all.push({brokerName, address, member, missingMs: silentMs, isAwaited: true});
+      if (!inSync && !known.has(address)) all.push({brokerName, address, member, missingMs: silentMs});
   return all;
 }
 
@@ -60,7 +61,7 @@ function member(one, {x, y, width, height, copy, speed, role}) {
   return h(
     'a',
     {
-      key: one.address,
+      key: `${number} ${one.address}`,
       class: `member ${kind}`,
       href: link('broker', {address: one.address}),
       'aria-label': `${one.brokerName}, ${role} ${number} at ${one.address}: ${words}`,
@@ -83,6 +84,7 @@ function family({name, master, others}, {x, y, width, height, speeds}) {
   const inner = width - 2 * box.side;
   const top = y + box.top;
   const placeOf = (i) => top + box.master + box.gap + i * (box.other + box.gap);
+  const isSilent = others.some((one) => one.brokerId === 0 && one.problem && one.missingMs === undefined);
   const spine = x + box.side + box.indent / 2;
   return h(
     'g',
@@ -114,8 +116,12 @@ function family({name, master, others}, {x, y, width, height, speeds}) {
           'g',
           {class: 'member bad'},
           h('rect', {x: x + box.side, y: top, width: inner, height: box.master, rx: 6}),
-          h('text', {class: 'role', x: x + box.side + 12, y: top + 26}, '▲ no master'),
-          h('text', {class: 'address', x: x + box.side + 12, y: top + 45}, 'sends are refused'),
+          h('text', {class: 'role', x: x + box.side + 12, y: top + 26}, isSilent ? '▲ master unknown' : '▲ no master'),
+          h(
+            'text',
+            {class: 'address', x: x + box.side + 12, y: top + 45},
+            isSilent ? 'it does not respond' : 'sends are refused',
+          ),
         ),
     others.map((one, i) =>
       member(one, {

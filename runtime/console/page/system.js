@@ -2,10 +2,24 @@
 
 import {ask} from './ask.js';
 import * as changes from './changes.js';
-import {change} from './dialog.js';
+import {change, may} from './dialog.js';
 import {h} from './draw.js';
-import {choice, empty, filter, groupLink, heading, pager, section, table, tag} from './parts.js';
+import {
+  choice,
+  empty,
+  filter,
+  groupLink,
+  heading,
+  lacking,
+  pager,
+  section,
+  table,
+  tag,
+  totalText,
+  unknown,
+} from './parts.js';
 import {whoIs} from './groups.js';
+import {link} from './route.js';
 import {counted} from './text.js';
 
 const spaced = (links) => links.map((one) => [one, ' ']);
@@ -14,11 +28,17 @@ const languages = {CPP: 'C++', DOTNET: '.NET', NODE_JS: 'Node.js', OBJECTIVE_C: 
 const languageText = (name) =>
   languages[name] ?? (['PHP', 'HTTP', 'OMS'].includes(name) ? name : name[0] + name.slice(1).toLowerCase());
 
+const noClient = (like) =>
+  like
+    ? empty(`No client has “${like}” in its id.`)
+    : empty('No client is connected.', 'Clients find the cluster by its name servers.');
+
 export const clientsPage = {
   title: () => 'Clients',
   load: (fields) => ask('clients', fields),
-  draw: ({total, clients}, {like}) => [
-    heading('Clients', counted(total, 'connected client', 'connected clients')),
+  draw: ({total, clients, unreachable}, {like}) => [
+    heading('Clients', totalText(total, 'connected client', unreachable)),
+    lacking(unreachable, 'clients'),
     h('div', {class: 'tools'}, filter('Find a client')),
     table({
       label: 'Clients',
@@ -32,9 +52,7 @@ export const clientsPage = {
         {title: 'Producer groups', cell: ({produces}) => spaced(produces.map(groupLink))},
         {title: 'Id', is: 'wide soft', cell: ({client}) => client},
       ],
-      nothing: like
-        ? empty(`No client has “${like}” in its id.`)
-        : empty('No client is connected.', 'Clients find the cluster by its name servers.'),
+      nothing: unreachable.length > 0 ? unknown('clients') : noClient(like),
     }),
     pager(total, 'clients'),
   ],
@@ -62,12 +80,26 @@ function valuesOf(brokers) {
 const written = (value, unit) =>
   value === '' ? h('span', {class: 'soft'}, 'empty') : unit ? `${value} ${unit}` : value;
 
-function settingRows({keys, node, brokers}, {of, broker, like = '', all}) {
-  const chosen =
-    of === 'node'
-      ? [{brokerName: 'this node', address: '', lines: node}]
-      : brokers.filter(({address}) => !broker || address === broker);
-  const values = valuesOf(chosen);
+/// The replicas whose settings the page shows. Those with a `problem` have reported none.
+function sourcesOf({node, isOwnBrokerSilent, brokers, clusterProblem}, {of, broker}) {
+  if (of === 'node')
+    return [
+      {brokerName: 'this node', lines: node},
+      isOwnBrokerSilent && {problem: 'its broker does not respond'},
+    ].filter(Boolean);
+  if (clusterProblem) return [{problem: clusterProblem}];
+  return brokers.filter(({address}) => !broker || address === broker);
+}
+
+function noSetting(sources, {like, broker}) {
+  if (sources.length === 0) return empty(broker ? `No broker is registered at ${broker}.` : 'No broker is registered.');
+  if (sources.every(({problem}) => problem)) return unknown('settings');
+  if (like) return empty(`No setting mentions “${like}”.`);
+  return empty(`Every ${sources.some(({problem}) => problem) ? 'reported ' : ''}setting has its default.`);
+}
+
+function settingRows(keys, sources, {like = '', all}) {
+  const values = valuesOf(sources);
   const words = like.toLowerCase();
   return keys
     .filter(({key, sentence}) => values.has(key) && `${key} ${sentence}`.toLowerCase().includes(words))
@@ -84,12 +116,27 @@ export const settingsPage = {
   every: 10_000,
   load: () => ask('settings'),
   draw(settings, fields) {
-    const rows = settingRows(settings, fields);
-    const silent = settings.brokers.filter(({problem}) => problem);
+    const sources = sourcesOf(settings, fields);
+    const rows = settingRows(settings.keys, sources, fields);
+    const isOfNode = fields.of === 'node';
+    const replica = fields.broker && !isOfNode ? sources.find(({lines}) => lines) : undefined;
+    const isChangeable = !isOfNode && (fields.broker ? replica : sources.some(({lines}) => lines));
     return [
-      heading('Settings', 'The values in effect now.', change('Change a setting', changes.changeSetting())),
-      silent.map(({brokerName, address}) =>
-        h('p', {class: 'notice bad', key: address}, `${brokerName} at ${address} did not report its settings.`),
+      heading(
+        'Settings',
+        fields.broker && !isOfNode
+          ? [`The values in effect now at ${fields.broker}. `, h('a', {href: link('settings')}, 'Show all brokers')]
+          : 'The values in effect now.',
+        may.administer && isChangeable && change('Change a setting', () => changes.changeSetting(replica)),
+      ),
+      sources.map(
+        ({problem, brokerName, address}) =>
+          problem &&
+          h(
+            'p',
+            {class: 'notice bad', key: `${address} ${problem}`},
+            `Settings${brokerName ? ` of ${brokerName} at ${address}` : ''} are unknown: ${problem}.`,
+          ),
       ),
       h(
         'div',
@@ -111,6 +158,7 @@ export const settingsPage = {
           },
           {
             title: 'Value',
+            is: 'setting-value',
             cell: ({values, unit, isChanged}) =>
               [...values].map(([value, names]) =>
                 h(
@@ -126,9 +174,9 @@ export const settingsPage = {
                 ),
               ),
           },
-          {title: 'Default', is: 'wide', cell: (one) => written(one.default, one.unit)},
+          {title: 'Default', is: 'wide setting-value', cell: (one) => written(one.default, one.unit)},
         ],
-        nothing: fields.like ? empty(`No setting mentions “${fields.like}”.`) : empty('Every setting has its default.'),
+        nothing: noSetting(sources, fields),
       }),
     ];
   },
@@ -144,6 +192,7 @@ const policyText = ({decision, actions, resource, sourceIps}) =>
   (sourceIps?.length ? ` from ${sourceIps.join(', ')}` : '');
 
 function users(broker) {
+  const {cluster} = broker;
   return table({
     label: 'Users',
     isStacked: true,
@@ -169,7 +218,7 @@ function users(broker) {
                     {key: policyText(policy)},
                     policyText(policy),
                     ' ',
-                    change('Delete', () => changes.deletePolicy(username, policy), 'small'),
+                    change('Delete', () => changes.deletePolicy(cluster, username, policy), 'small'),
                   ),
                 ),
                 policiesOf(broker, username).length === 0 && h('li', {class: 'soft'}, 'nothing yet'),
@@ -181,9 +230,9 @@ function users(broker) {
           h(
             'span',
             {class: 'actions'},
-            user.userType !== 'Super' && change('Allow or deny', () => changes.setPolicy(user.username)),
-            change('Change', () => changes.changeUser(user)),
-            change('Delete', () => changes.deleteUser(user.username), 'danger'),
+            user.userType !== 'Super' && change('Allow or deny', () => changes.setPolicy(cluster, user.username)),
+            change('Change', () => changes.changeUser(cluster, user.username)),
+            change('Delete', () => changes.deleteUser(cluster, user.username), 'danger'),
           ),
       },
     ],
@@ -195,7 +244,7 @@ function users(broker) {
 function alike(brokers) {
   const groups = new Map();
   for (const one of brokers.filter(({problem}) => !problem)) {
-    const what = JSON.stringify([one.users, one.policies]);
+    const what = JSON.stringify([one.cluster, one.users, one.policies]);
     if (!groups.has(what)) groups.set(what, {...one, names: []});
     groups.get(what).names.push(`${one.brokerName} at ${one.address}`);
   }
@@ -208,15 +257,23 @@ export const accessPage = {
   load: () => ask('access'),
   draw({brokers}) {
     const lists = alike(brokers);
+    const clusters = [...new Set(lists.map(({cluster}) => cluster))];
     const open = brokers.filter((one) => one.isAuthenticationOff);
     const silent = brokers.filter((one) => one.problem && !one.isAuthenticationOff);
     return [
       heading(
         'Access',
         'Authentication and authorization on the brokers.',
-        lists.length > 0 && change('New user', changes.createUser, 'main'),
+        clusters.map((cluster) =>
+          change(
+            clusters.length > 1 ? `New user in ${cluster}` : 'New user',
+            () => changes.createUser(cluster),
+            'main',
+          ),
+        ),
       ),
-      silent.map(({address, problem}) => h('p', {class: 'notice bad', key: address}, `${problem}.`)),
+      lacking([...new Set(silent.map(({problem}) => problem))], 'users'),
+      lists.length + open.length === 0 && (silent.length > 0 ? unknown('users') : empty('No broker is registered.')),
       lists.map((one) =>
         lists.length === 1
           ? users(one)
