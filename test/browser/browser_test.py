@@ -75,7 +75,7 @@ class Walks:
         return {
             "": "broker-b", f"broker?address={broker}": "Open files", "groups": "shipping", "group?group=shipping": "Members",
             "topics": "payments", "topic?topic=orders": "billing", "messages": "orders", "messages?topic=orders": "Hamburg",
-            "messages?topic=orders&text=Hamburg": "Search older",
+            "messages?topic=orders&text=Hamburg": "Older →",
             f"message?id={message}": "Consumption by group", "dead-letters": "mailer", "dead-letters?group=mailer": "mailbox full",
             "timers": "a reminder", "transactions": "payments", "clients": "process", "access": "Authentication is off",
             "settings": "broker.controllerAddr", "settings?of=node&all=true": "controller.controllerId"}
@@ -239,13 +239,13 @@ class Walks:
             self.browser.until(lambda bodies=wanted: shown() == bodies, f"{value} does not find {wanted}")
         self.search(text="<b>v")
         self.browser.until(lambda: shown() == ["a <b>vase</b>"], "the text of a body is not found")
-        self.browser.see("Searched 152 messages, back to the beginning", "main")
+        self.browser.see("Searched 152 messages. End of the list", "main")
         self.search(filter="weight >")
         self.browser.see("column", "main [role=alert]")
         self.search(tags="mail", text="letter")
         self.browser.until(lambda: len(shown()) == 100, "the first page is not full")
         newer = shown()
-        self.browser.click("Search older →")
+        self.browser.click("Older →")
         self.browser.until(lambda: len(shown()) == 50, "the second page lacks the rest")
         check(len({*newer, *shown()}) == 150, "the pages overlap")
         self.browser.complaints()  # of the wrong condition

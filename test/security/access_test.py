@@ -84,7 +84,7 @@ def test_console_permissions(cluster: Cluster) -> None:
         for option in ("", "--delay 1h"):
             cluster.cafmq(f"produce {topic} {option}", text=f"body-of-{topic}\n")
     expect([page(user, "topics")[0] for user in ("unknown", "nobody", "anna")] == [401, 403, 200], "who sees the topics")
-    for path in ("delayed", "messages?topic=rmq_sys_wheel_timer", "messages?topic=orders"):
+    for path in ("scheduled", "messages?topic=rmq_sys_wheel_timer", "messages?topic=orders"):
         text = page("anna", path)[1]
         expect("body-of-orders" in text and "body-of-wages" not in text, (path, text))
     expect(page("anna", "messages?topic=wages")[0] == page("anna", "access")[0] == 403, "pages without a permission")

@@ -112,9 +112,10 @@ TEST_CASE("console: a cluster without a broker is not well, and no change of it 
   console.show(running);
   auto pages = browser(console);
   CHECK(json_at(pages, "/api/cluster")["findings"][0]["what"] == "no broker is registered");
-  CHECK(json_at(pages, "/api/delayed")["total"] == 0);
+  CHECK(json_at(pages, "/api/scheduled")["total"] == 0);
   CHECK(pages
-          .Post("/api/access", {{"X-CafMQ", "1"}}, R"({"code": 3001, "fields": {"username": "a"}})",
+          .Post("/api/plan", {{"X-CafMQ", "1"}},
+                R"({"change": "user-create", "fields": {"username": "a", "password": "p"}})",
                 "application/json")
           ->status
         == 409);
