@@ -40,6 +40,8 @@ constexpr std::size_t in_flight_count_max = 32;
 constexpr std::size_t in_flight_bytes_max = std::size_t{1} << 20;
 constexpr std::int32_t transactions_max = 100'000;
 
+enum class replay_mode : std::uint8_t { write, preview };
+
 /// Whether the broker objects to this one request. After any other error, the next would fail too.
 bool is_refusal(errc code) {
   return code == errc::message_illegal || code == errc::no_permission
@@ -73,7 +75,7 @@ std::string users_in(const broker_info& broker, const caf::expected<users_exchan
 
 /// Gives the users of a learner to each broker of its cluster, so that a revocation holds at once.
 /// False: its master's users are unchanged.
-bool merge_users_of(const cluster_questions& cluster, const site_replica& learner) {
+bool merge_users_of(const cluster_questions& cluster, const site_replica& learner, replay_mode mode) {
   const auto master = cluster.masters({.broker = learner.broker.value}).front();
   const auto exchange = [&](const std::string& digest, const std::string& table) {
     return exchange_users{master.cluster.value, digest, table};
@@ -90,7 +92,7 @@ bool merge_users_of(const cluster_questions& cluster, const site_replica& learne
                             true});
   const auto users =
     users_in(source, remoting::decode_native<users_exchanged>(response.body, SIZE_MAX));
-  if (users.empty()) return false;
+  if (users.empty() || mode == replay_mode::preview) return !users.empty();
   auto brokers = cluster.brokers();
   std::erase_if(brokers, [&](const broker_info& one) { return one.cluster != master.cluster; });
   const auto after = cluster.ask_all<users_exchanged>(brokers, exchange(known, users));
@@ -102,7 +104,7 @@ bool merge_users_of(const cluster_questions& cluster, const site_replica& learne
 
 /// Users are not in the log. They come from the running learners, because a folder may belong to
 /// another cluster. A learner reports its changes as a problem until its master has them.
-void restore_users(const cluster_questions& cluster, reconciliation& report) {
+void restore_users(const cluster_questions& cluster, reconciliation& report, replay_mode mode) {
   std::vector<site_listing> listings;
   for (auto& one : administration::name_servers(cluster))
     listings.push_back(std::move(one.site));
@@ -110,7 +112,7 @@ void restore_users(const cluster_questions& cluster, reconciliation& report) {
   for (const auto& one : merged(listings)) {
     if (one.site.empty() || !is_running(one) || one.store_problem.empty()) continue;
     try {
-      if (merge_users_of(cluster, one)) restored.insert("the changes of users in site " + one.site);
+      if (merge_users_of(cluster, one, mode)) restored.insert("the changes of users in site " + one.site);
     } catch (const refused& end) {
       report.skipped.push_back("any changes of users at " + one.address + ": " + end.why.sentence);
     }
@@ -121,8 +123,9 @@ void restore_users(const cluster_questions& cluster, reconciliation& report) {
 class replay {
 public:
   replay(const cluster_questions& cluster, broker_info master, const truncated_changes& changes,
-         const std::function<void(const record_view&)>& on_sent)
-      : cluster_(cluster), master_(std::move(master)), changes_(changes), on_sent_(on_sent) {
+         const std::function<void(const record_view&)>& on_sent, replay_mode mode)
+      : cluster_(cluster), master_(std::move(master)), changes_(changes), on_sent_(on_sent),
+        is_preview_(mode == replay_mode::preview) {
     auto link = cluster.ask<broker_link>(cluster.core().routes(), connect_broker{master_.address});
     if (!link) refuse(master_, link.error());
     link_ = std::move(*link);
@@ -199,7 +202,7 @@ private:
 
   void set_topic(const topic_config& wanted) {
     topics_[wanted.topic] =
-      cluster_.ask_broker<topic_changed>(master_, update_topic{wanted}).config;
+      is_preview_ ? wanted : cluster_.ask_broker<topic_changed>(master_, update_topic{wanted}).config;
     report_.restored.push_back("topic " + wanted.topic.value);
   }
 
@@ -232,7 +235,7 @@ private:
     if (there.revision > 0 || behavior(there) != behavior(usual) || !own.consume_enable
         || own.attributes.contains(lane_parent_attribute))
       return report_.skipped.push_back("the settings of group " + group.value);
-    cluster_.ask_broker<group_updated>(
+    if (!is_preview_) cluster_.ask_broker<group_updated>(
       master_, update_group{group,
                             own.retry_times_max,
                             1,
@@ -243,6 +246,7 @@ private:
 
   /// Also of a timer that is set aside here: a replica without the recall may have resent it.
   void recall(const truncated_changes::recall& one) {
+    if (is_preview_) return static_cast<void>(++report_.recalled);
     const auto done = cluster_.ask<message_recalled>(link_, one.request);
     const auto code = done ? errc::none : code_of(done.error());
     if (done)
@@ -282,9 +286,11 @@ private:
     if (listed == undecided_.end() || listed->first != id) return transaction_end::gone;
     try {
       const auto half = administration::describe_transaction(cluster_, id);
-      return half.broker == master_.name && half.message.born_timestamp() == born
-               ? administration::resolve_transaction(cluster_, id, state)
-               : transaction_end::gone;
+      if (half.broker != master_.name || half.message.born_timestamp() != born)
+        return transaction_end::gone;
+      if (!is_preview_) return administration::resolve_transaction(cluster_, id, state);
+      return state == transaction_state::commit ? transaction_end::committed
+                                                : transaction_end::rolled_back;
     } catch (const refused& end) {
       // Only this broker can have it, so it does not matter whether another one is missing.
       if (end.why.code == errc::broker_not_exist)
@@ -353,7 +359,7 @@ private:
     if (!topic)
       refuse(errc::topic_not_exist,
              "broker " + master_.name.value + " does not have it; create it to get these messages");
-    if (commit_undecided(record)) return count_sent(record);
+    if (is_preview_ || commit_undecided(record)) return count_sent(record);
     if (is_compacted(*topic))
       batch = administration::as_key_copy(cluster_, std::move(batch), record.store_timestamp,
                                           record.position);
@@ -385,6 +391,7 @@ private:
   }
 
   void flush() {
+    if (is_preview_) return;
     if (has_tier_) drop_stored();
     const auto batches = std::exchange(batches_, {});
     bytes_ = 0;
@@ -408,6 +415,7 @@ private:
   broker_info master_;
   const truncated_changes& changes_;
   const std::function<void(const record_view&)>& on_sent_;
+  const bool is_preview_;
   broker_link link_;
   bool has_tier_ = false;
   std::map<topic_name, std::optional<topic_config>> topics_;
@@ -418,6 +426,29 @@ private:
   reconciliation report_;
 };
 
+result<reconciliation> run_replay(const client& through, store_directory& store,
+                                  const broker_name& broker,
+                                  const std::function<void(const record_view&)>& on_sent,
+                                  replay_mode mode) {
+  return result_of([&] {
+    const auto changes = read_truncated_changes(store);
+    if (!changes) refuse(changes.error());
+    const cluster_questions cluster{through.core()};
+    reconciliation report;
+    if (!changes->paths.empty()) {
+      const auto master = target_of(cluster, store, broker);
+      report = replay{cluster, master, *changes, on_sent, mode}.run(store);
+      report.master = master.name;
+      report.paths = changes->paths;
+    }
+    restore_users(cluster, report, mode);
+    if (report.refused.empty() && mode == replay_mode::write)
+      for (const auto& path : changes->paths)
+        if (const auto removed = store.remove(path); !removed) refuse(removed.error());
+    return report;
+  });
+}
+
 } // namespace
 
 } // namespace cafmq::reconciling
@@ -427,21 +458,13 @@ namespace cafmq {
 result<reconciliation> reconcile(const client& through, store_directory& store,
                                  const broker_name& broker,
                                  const std::function<void(const record_view&)>& on_sent) {
-  return result_of([&] {
-    const auto changes = read_truncated_changes(store);
-    if (!changes) refuse(changes.error());
-    const cluster_questions cluster{through.core()};
-    reconciliation report;
-    if (!changes->paths.empty()) {
-      const auto master = reconciling::target_of(cluster, store, broker);
-      report = reconciling::replay{cluster, master, *changes, on_sent}.run(store);
-    }
-    reconciling::restore_users(cluster, report);
-    if (report.refused.empty())
-      for (const auto& path : changes->paths)
-        if (const auto removed = store.remove(path); !removed) refuse(removed.error());
-    return report;
-  });
+  return reconciling::run_replay(through, store, broker, on_sent, reconciling::replay_mode::write);
+}
+
+result<reconciliation> preview_reconciliation(const client& through, store_directory& store,
+                                              const broker_name& broker,
+                                              const std::function<void(const record_view&)>& on_sent) {
+  return reconciling::run_replay(through, store, broker, on_sent, reconciling::replay_mode::preview);
 }
 
 } // namespace cafmq

@@ -25,6 +25,9 @@ struct reconciliation {
   };
   /// By topic or group. The files are kept unless it is empty.
   std::map<std::string, refusal> refused{};
+
+  broker_name master{};             ///< empty: nothing is set aside
+  std::vector<std::string> paths{}; ///< of the files, in the store
 };
 
 /// Brings what a replica has set aside back to the master of `broker`, and then deletes the files.
@@ -33,5 +36,11 @@ struct reconciliation {
 result<reconciliation> reconcile(const client& through, store_directory& store,
                                  const broker_name& broker,
                                  const std::function<void(const record_view&)>& on_sent);
+
+/// What `reconcile` would do now; it changes nothing. A recall counts even if its timer has fired,
+/// and the master may still refuse a message.
+result<reconciliation> preview_reconciliation(const client& through, store_directory& store,
+                                              const broker_name& broker,
+                                              const std::function<void(const record_view&)>& on_sent);
 
 } // namespace cafmq

@@ -232,7 +232,7 @@ caf::expected<std::vector<std::string>> verify_backup(object_location& location,
 }
 
 caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
-                                            const std::string& newest) {
+                                            const std::string& newest, const std::vector<std::string>* removable) {
   assert(keep > 0);
   if (auto begun = location.begin_writing(); !begun) return begun.error();
   const auto token = write_token::take(location);
@@ -253,6 +253,15 @@ caf::expected<pruned_backups> prune_backups(object_location& location, std::int6
     used.add(kept->index.files);
     --keep;
   }
+  const auto unplanned = std::ranges::stable_partition(old, [&](const std::string& name) {
+    return removable == nullptr || std::ranges::count(*removable, name) > 0;
+  });
+  for (const auto& name : unplanned) {
+    const auto kept = load_backup(location, name);
+    if (!kept && code_of(kept.error()) != errc::message_not_found) return kept.error();
+    if (kept) used.add(kept->index.files);
+  }
+  old.erase(unplanned.begin(), unplanned.end());
   // Indexes first, so that an interruption leaves no backup without its chunks.
   pruned_backups pruned;
   for (const auto& name : old) {

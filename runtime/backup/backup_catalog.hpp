@@ -66,8 +66,10 @@ struct pruned_backups {
 
 /// Removes all but the newest `keep` backups, and then the chunks that none of these uses. It
 /// removes nothing if the index of one of these is damaged (store_corrupt). `newest` stays even if
-/// the location does not show it yet, and so do later ones. Pre: `keep` > 0.
+/// the location does not show it yet, and so do later ones. With `removable`, only
+/// those backups are removed. Pre: `keep` > 0.
 caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
-                                            const std::string& newest = {});
+                                            const std::string& newest = {},
+ const std::vector<std::string>* removable = nullptr);
 
 } // namespace cafmq::backup

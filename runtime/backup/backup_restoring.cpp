@@ -132,14 +132,19 @@ caf::expected<void> note_restore(file_directory& store, wall_time_ms backup, wal
 
 } // namespace
 
+caf::expected<void> check_restore(object_location& location, const named_backup& backup,
+                                  const std::string& root) {
+  if (auto usable = check_restorable(file_directory{root}, backup); !usable) return usable;
+  return check_complete(location, backup);
+}
+
 caf::expected<std::int64_t> restore_backup(object_location& location, const named_backup& backup,
                                            const std::string& root,
                                            const progress_callback& progress,
                                            const std::function<wall_time_ms()>& clock) {
   file_directory store{root};
   // The lock is a file, so the first check comes before it.
-  auto done = check_restorable(store, backup);
-  if (done) done = check_complete(location, backup);
+  auto done = check_restore(location, backup, root);
   if (done) done = make_store_root(root);
   if (done) done = store.lock();
   if (done) done = check_restorable(store, backup);

@@ -8,6 +8,10 @@
 
 namespace cafmq::backup {
 
+/// The checks of `restore_backup` that come before its first write. Errors: as there.
+caf::expected<void> check_restore(object_location& location, const named_backup& backup,
+                                  const std::string& root);
+
 /// Makes the folder `root` a store with the contents of `backup`, and returns how many bytes it
 /// fetched. The folder must be missing, hold no file, or hold an unfinished restore of the same
 /// backup, which is then continued. No broker starts on an unfinished restore.

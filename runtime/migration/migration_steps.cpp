@@ -206,16 +206,17 @@ std::int64_t move_keys_back(live_cluster& cluster, const cluster_state& state,
 }
 
 void copy_user(live_cluster& cluster, const master& source, const master& target,
-               const std::string& name, const change_listener& report) {
+               const std::string& name, const change_listener& report, copy_mode mode) {
   auto& calls = cluster.calls();
   const remote::call query{request_code::get_user, {{"username", name}}};
-  if (calls.ask(target.address, query, "show user " + name).body.empty()) {
+  const bool is_new = calls.ask(target.address, query, "show user " + name).body.empty();
+  if (is_new) {
     const auto user = calls.ask_json(source.address, query, "show user " + name);
     if (!has_password(user))
       return report("warning", name,
                     "is not copied, because broker " + source.name.value
                       + " does not show its password; create it on broker " + target.name.value);
-    calls.ask(target.address, {request_code::create_user, query.fields, user.dump()},
+    if (mode == copy_mode::write) calls.ask(target.address, {request_code::create_user, query.fields, user.dump()},
               "create user " + name);
     report("user", name, "copied to " + target.name.value);
   }
@@ -227,8 +228,9 @@ void copy_user(live_cluster& cluster, const master& source, const master& target
   };
   const auto action = "show the policies of user " + name;
   const auto wanted = calls.ask_json(source.address, policies, action);
-  if (!has_entries(wanted) || has_entries(calls.ask_json(target.address, policies, action))) return;
-  calls.ask(target.address, {request_code::create_acl, policies.fields, wanted.dump()},
+  const bool is_there = !is_new || mode == copy_mode::write;
+  if (!has_entries(wanted) || (is_there && has_entries(calls.ask_json(target.address, policies, action)))) return;
+  if (mode == copy_mode::write) calls.ask(target.address, {request_code::create_acl, policies.fields, wanted.dump()},
             "set the policies of user " + name);
   report("user", name, "policies copied to " + target.name.value);
 }
@@ -246,15 +248,15 @@ void copy_request_modes(live_cluster& cluster, const master& source, const maste
 
 } // namespace
 
-void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report) {
+void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode) {
   for (const auto& source : state.sources)
     for (const auto& user : users_of(cluster, source))
       for (const auto& target : state.targets)
-        copy_user(cluster, source, target, user.first, report);
+        copy_user(cluster, source, target, user.first, report, mode);
 }
 
 /// A target may have made a group by itself, with default settings, so existing ones are updated.
-void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report) {
+void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode) {
   auto& calls = cluster.calls();
   const auto groups_of = [&](const master& broker) {
     return member(calls.ask_json(broker.address, {request_code::get_all_groups}, "list its groups"),
@@ -280,12 +282,12 @@ void copy_groups(live_cluster& cluster, const cluster_state& state, const change
       for (const auto& attribute : member(settings, "attributes").items())
         changes["+" + attribute.key()] = attribute.value();
       settings["attributes"] = changes;
-      calls.ask(target.address, {request_code::update_group, {}, settings.dump()},
+      if (mode == copy_mode::write) calls.ask(target.address, {request_code::update_group, {}, settings.dump()},
                 "set group " + item.key());
       report("group", item.key(), "copied to " + target.name.value);
     }
     for (const auto& source : state.sources)
-      copy_request_modes(cluster, source, target);
+      if (mode == copy_mode::write) copy_request_modes(cluster, source, target);
   }
 }
 

@@ -12,13 +12,18 @@ namespace cafmq::migration {
 using change_listener =
   std::function<void(const std::string& kind, const std::string& name, const std::string& text)>;
 
+enum class copy_mode : std::uint8_t {
+  write,
+  preview, ///< reports the same, and changes nothing
+};
+
 // These block, and throw migration_failed. Each can be repeated after a failure at any point.
 
 /// Creates the users that a target lacks, with their policies. Existing users keep theirs.
-void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report);
+void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode = copy_mode::write);
 
 /// Gives the targets the settings of all groups, and their request modes.
-void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report);
+void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode = copy_mode::write);
 
 void carry_out(live_cluster& cluster, const cluster_state& whole, const step& what,
                const change_listener& report);

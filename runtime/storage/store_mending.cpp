@@ -70,15 +70,15 @@ std::vector<damaged_place> divided(const std::vector<damaged_place>& places,
   return result;
 }
 
-std::string sentence_of(const std::string& where, const log_gap& gap, const mended_bytes& mended) {
+std::string outcome_of(const log_gap& gap, const mended_bytes& mended) {
   const auto bytes = std::to_string(gap.bytes()) + " bytes";
   switch (mended.what) {
-    case mended_as::whole: return where + mended.message + " is restored";
-    case mended_as::lost_message: return where + mended.message + " is corrupt, and is lost";
-    case mended_as::lost_bytes: return where + bytes + " are lost; their messages are unknown";
-    case mended_as::blank: return where + "the end of the file is marked again";
+    case mended_as::whole: return mended.message + " is restored";
+    case mended_as::lost_message: return mended.message + " is corrupt, and is lost";
+    case mended_as::lost_bytes: return bytes + " are lost; their messages are unknown";
+    case mended_as::blank: return "the end of the file is marked again";
   }
-  return where;
+  return {};
 }
 
 /// Copies the bytes that a repair will change; an earlier copy of the same place stays.
@@ -141,7 +141,8 @@ caf::expected<mending_summary> mend_store(const std::string& directory, mending_
     if (!written) return;
     count_mended(summary, old.gap, mended.what);
     summary.copies_directory = directory + "/" + copies_folder;
-    say(sentence_of(where + ": ", old.gap, mended));
+    summary.places.push_back({where, outcome_of(old.gap, mended)});
+    say(where + ": " + summary.places.back().outcome);
     if (mode == mending_mode::write) written = replace_bytes(files, old, mended.bytes);
   };
   store_summary unused;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace cafmq {
 
@@ -12,12 +13,18 @@ enum class mending_mode : std::uint8_t {
   dry_run, ///< changes nothing and says the same
 };
 
+struct repaired_place {
+  std::string where;   ///< the file and the offset in it
+  std::string outcome; ///< "message X is restored"
+};
+
 struct mending_summary {
   std::int64_t restored = 0;   ///< messages that can be read again
   std::int64_t lost = 0;       ///< places whose messages are lost
   std::int64_t lost_bytes = 0; ///< in these places
   std::string
     copies_directory; ///< where the damaged bytes were copied to; empty: nothing was damaged
+  std::vector<repaired_place> places{};
 };
 
 /// Mends the log of a store that no broker runs on, so that every broker of this format, Apache's

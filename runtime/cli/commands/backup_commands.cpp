@@ -1,6 +1,7 @@
 #include "runtime/cli/commands/backup_commands.hpp"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <cstdio>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "actors/broker/store/recovery/store_manifest.hpp"
+#include "actors/broker/store/recovery/unfinished_restore.hpp"
 #include "config/config_reader.hpp"
 #include "config/default_paths.hpp"
 #include "messages/errors.hpp"
@@ -19,6 +21,7 @@
 #include "runtime/backup/folder_location.hpp"
 #include "runtime/backup/s3_location.hpp"
 #include "runtime/backup/store_snapshot.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/cli/terminal/progress.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
@@ -46,16 +49,21 @@ struct backup_options {
   std::optional<double> wait_seconds;
   std::int64_t keep = 0;
   bool json = false;
+  plan_flags flags;
 };
 
 template <class T>
-T checked(caf::expected<T> outcome, const std::string& context = {}) {
-  if (outcome) return std::move(*outcome);
+T checked(caf::expected<T> outcome) {
+  if constexpr (std::is_void_v<T>) {
+    if (outcome) return;
+  } else if (outcome) {
+    return std::move(*outcome);
+  }
   const auto code = code_of(outcome.error());
   throw command_failed(code == errc::config_invalid      ? exit_code::wrong_use
                        : code == errc::message_not_found ? exit_code::not_found
                                                          : exit_code::failed,
-                       context + printable_line(sentence(outcome.error())));
+                       printable_line(sentence(outcome.error())));
 }
 
 std::shared_ptr<backup::object_location> open_location(const backup_options& options) {
@@ -131,13 +139,16 @@ void print_fault(const backup_options& options, const std::string& text) {
                      : "fault: " + printable_line(text) + "\n");
 }
 
-void warn_of_corrupt_records(const backup::named_backup& one) {
+std::vector<std::string> corruption_warnings(const backup::named_backup& one) {
+  std::vector<std::string> all;
   for (const auto& path : one.index.corrupt_files())
-    std::fprintf(
-      stderr,
-      "cafmq: backup %s has a corrupt record in %s, as its store had; another backup may "
-      "have that message\n",
-      one.name.c_str(), printable_line(path).c_str());
+    all.push_back(std::string{"backup "}.append(one.name).append(" has a corrupt record in ").append(path).append(", as its store had; another backup may have that message"));
+  return all;
+}
+
+void warn_of_corrupt_records(const backup::named_backup& one) {
+  for (const auto& text : corruption_warnings(one))
+    std::fprintf(stderr, "cafmq: %s\n", printable_line(text).c_str());
 }
 
 std::function<void()> offsets_waiter(const backup_options& options, const broker_config& broker) {
@@ -161,46 +172,82 @@ void note_backup(const std::string& store, wall_time_ms time) {
                  printable_line(sentence(noted.error())).c_str());
 }
 
-exit_code create(const backup_options& options) {
-  const auto broker = broker_of(options);
-  const auto location = open_location(options);
-  check_outside_store(options, broker.store.store_path_root_dir);
+/// `expired`: the backups that it may remove.
+change_result apply_backup(const backup_options& options, const broker_config& broker,
+                           backup::object_location& location,
+                           const std::vector<std::string>& expired) {
   raise_file_limit(); // each segment and retained file is held open
   const auto made = checked(backup::create_backup({.store = broker.store.store_path_root_dir,
                                                    .acl_file = broker.plain_acl_file,
                                                    .clock = system_wall_clock(),
                                                    .await_offsets = offsets_waiter(options, broker),
                                                    .progress = progress_of(options, "saved bytes")},
-                                                  *location));
+                                                  location));
   note_backup(broker.store.store_path_root_dir, made.backup.index.begun);
-  const auto outcome = made.corrupt.empty() ? exit_code::ok : exit_code::failed;
-  backup::pruned_backups pruned;
+  change_result outcome;
   for (const auto& [path, position] : made.corrupt)
-    std::fprintf(stderr,
-                 "cafmq: %s has a corrupt record at log position %s, and so has this backup. No "
-                 "older backup is removed; back up another replica, or again after the repair\n",
-                 printable_line(path).c_str(), std::to_string(position.value).c_str());
-  if (options.keep > 0 && made.corrupt.empty())
-    pruned = checked(backup::prune_backups(*location, options.keep, made.backup.name),
-                     backup_text(made.backup) + " is complete, but pruning failed: ");
-  if (options.json) {
-    print(backup_line("summary", made.backup)
-            .number("copiedBytes", made.copied_bytes)
-            .number("prunedBackups", pruned.backups)
-            .number("prunedBytes", pruned.bytes)
-            .str()
-          + "\n");
-    return outcome;
+    outcome.brokers.push_back(
+      {broker.broker_name, change_state::partly_done,
+       std::string{path}
+         .append(" has a corrupt record at log position ")
+         .append(std::to_string(position.value))
+         .append(", and so has this backup. No older backup is removed; back up another replica, "
+                 "or again after the repair")});
+  backup::pruned_backups pruned;
+  if (options.keep > 0 && made.corrupt.empty()) {
+    const auto removed = backup::prune_backups(location, options.keep, made.backup.name, &expired);
+    if (removed)
+      pruned = *removed;
+    else
+      outcome = interrupted_change(
+        {errc::io_error, backup_text(made.backup) + " is complete, but pruning failed: "
+                           + sentence(removed.error())});
   }
-  print(backup_text(made.backup) + " is complete; copied " + readable_bytes(made.copied_bytes)
-        + "\n");
+  outcome.json_lines = {backup_line("summary", made.backup)
+                          .number("copiedBytes", made.copied_bytes)
+                          .number("prunedBackups", pruned.backups)
+                          .number("prunedBytes", pruned.bytes)
+                          .str()};
+  outcome.text =
+    backup_text(made.backup) + " is complete; copied " + readable_bytes(made.copied_bytes) + "\n";
   if (!broker.store.tiered_store_file_path.empty())
-    print("it holds the catalog of the tier, but not its objects\n");
-  if (options.keep > 0)
-    print("old backups removed: " + grouped(pruned.backups) + " (" + readable_bytes(pruned.bytes)
-          + (pruned.has_yielded ? "); another command is running, so the rest is left for later\n"
-                                : ")\n"));
+    outcome.text += "it holds the catalog of the tier, but not its objects\n";
+  if (options.keep > 0 && !outcome.error)
+    outcome.text +=
+      "old backups removed: " + grouped(pruned.backups) + " (" + readable_bytes(pruned.bytes)
+      + (pruned.has_yielded ? "); another command is running, so the rest is left for later\n"
+                            : ")\n");
   return outcome;
+}
+
+planned_change plan_backup(const backup_options& options) {
+  const auto broker = broker_of(options);
+  const auto& store = broker.store.store_path_root_dir;
+  const auto location = open_location(options);
+  check_outside_store(options, store);
+  if (std::error_code unknown; !std::filesystem::exists(store + "/commitlog", unknown))
+    checked(backup::take_snapshot(store, system_wall_clock()())); // it says why there is none
+  change_plan plan{.summary = "back up " + store + " to " + location->description(),
+                   .steps = {{.subject = "a new backup", .after = "of " + store}},
+                   .json_lines = {json_line{}.text("kind", "plan").str()}};
+  std::vector<std::string> expired;
+  if (options.keep > 0) expired = checked(backup::backup_names(*location));
+  expired.resize(static_cast<std::size_t>(
+    std::clamp<std::int64_t>(std::ssize(expired) + 1 - options.keep, 0, std::ssize(expired))));
+  for (const auto& name : expired)
+    plan.steps.push_back({.subject = "backup " + name, .before = "stored"});
+  if (!expired.empty())
+    plan.losses.push_back(
+      {.kind = "backups",
+       .text = "older backups will be deleted",
+       .count = std::ssize(expired),
+       .detail = expired.front() + (expired.size() > 1 ? " to " + expired.back() : "")});
+  return {std::move(plan),
+          [=, &options] { return apply_backup(options, broker, *location, expired); }};
+}
+
+exit_code create(const backup_options& options) {
+  return run_file_change(options.flags, options.json, [&] { return plan_backup(options); });
 }
 
 exit_code list(const backup_options& options) {
@@ -245,21 +292,40 @@ exit_code verify(const backup_options& options) {
   return exit_code::ok;
 }
 
-exit_code restore(const backup_options& options) {
+change_result apply_restore(const backup_options& options, backup::object_location& location,
+                            const backup::named_backup& one, const std::string& root) {
+  const auto fetched = backup::restore_backup(
+    location, one, root, progress_of(options, "restored bytes"), system_wall_clock());
+  if (!fetched) {
+    failure why{errc::io_error, sentence(fetched.error())};
+    if (check_restore_finished(file_directory{root})) return interrupted_change(std::move(why));
+    return {.error = std::move(why)};
+  }
+  return {
+    .text = backup_text(one) + " is restored to " + root + "\nit lacks what was stored after "
+            + readable_time(one.index.begun) + "; all retentions count from now"
+            + "\nthe broker's first start rebuilds the consume queues and the key index\n",
+    .json_lines = {
+      backup_line("summary", one).number("copiedBytes", *fetched).text("store", root).str()}};
+}
+
+planned_change plan_restore(const backup_options& options) {
   const auto root = broker_of(options).store.store_path_root_dir;
   const auto location = open_location(options);
   const auto one = checked(backup::load_backup(*location, options.name));
-  const auto fetched = checked(backup::restore_backup(
-    *location, one, root, progress_of(options, "restored bytes"), system_wall_clock()));
-  warn_of_corrupt_records(one);
-  if (options.json)
-    print(backup_line("summary", one).number("copiedBytes", fetched).text("store", root).str()
-          + "\n");
-  else
-    print(backup_text(one) + " is restored to " + root + "\nit lacks what was stored after "
-          + readable_time(one.index.begun) + "; all retentions count from now"
-          + "\nthe broker's first start rebuilds the consume queues and the key index\n");
-  return exit_code::ok;
+  checked(backup::check_restore(*location, one, root));
+  change_plan plan{
+    .summary = "restore " + root + " from " + location->description(),
+    .steps = {{.subject = "store " + root,
+               .after = backup_text(one),
+               .effect = "without what was stored after " + readable_time(one.index.begun)}},
+    .warnings = corruption_warnings(one),
+    .json_lines = {backup_line("plan", one).text("store", root).str()}};
+  return {std::move(plan), [=, &options] { return apply_restore(options, *location, one, root); }};
+}
+
+exit_code restore(const backup_options& options) {
+  return run_file_change(options.flags, options.json, [&] { return plan_restore(options); });
 }
 
 void add_store_options(CLI::App& command, backup_options& options) {
@@ -268,6 +334,7 @@ void add_store_options(CLI::App& command, backup_options& options) {
     .add_option("--config", options.config_file,
                 "The node's configuration file, which names the store")
     ->type_name("FILE");
+  add_plan_flags(command, options.flags);
 }
 
 void add_name_option(CLI::App& command, backup_options& options) {

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <thread>
 
+#include "runtime/cli/file_change.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/migration/migration_check.hpp"
@@ -32,6 +34,67 @@ std::string backlog_text(const migration::backlog& owed) {
          + (owed.total_unread() == 0
               ? ""
               : "; " + std::to_string(owed.total_unread()) + " unread messages stay in its store");
+}
+
+/// Returns whether producers have yet to move.
+bool add_topic_steps(change_plan& plan, const migration::cluster_state& state) {
+  std::set<topic_name> topics;
+  for (const auto& source : state.sources)
+    for (const auto& one : source.topics)
+      topics.insert(one.first);
+  const auto held = migration::held_topics(state);
+  bool moves_writes = false;
+  for (const auto& topic : topics) {
+    const auto subject = "topic " + topic.value;
+    const auto wanted = migration::final_config(state, topic);
+    const bool has_keys = migration::is_compacted(state, topic);
+    const auto narrowed = has_keys ? migration::with_target_of(state, topic) : migration::cluster_state{};
+    std::string from, to;
+    for (const auto& target : (has_keys ? narrowed : state).targets) {
+      to.append(to.empty() ? "" : ", ").append(target.name.value);
+      if (target.topics.contains(topic)) continue;
+      plan.steps.push_back({.subject = subject, .broker = target.name.value,
+                            .after = std::to_string(wanted.write_queues) + " queues"});
+      moves_writes = true;
+    }
+    for (const auto& source : state.sources) {
+      if (const auto own = source.topics.find(topic); own != source.topics.end() && own->second.writable())
+        from.append(from.empty() ? "" : ", ").append(source.name.value);
+      if (migration::has_uncopied_keys(source, topic))
+        plan.steps.push_back({.subject = subject, .broker = source.name.value, .field = "keys", .after = "copied"});
+    }
+    const bool is_ordered = state.ordered.contains(topic);
+    if (!from.empty())
+      plan.steps.push_back({.subject = subject, .field = "producers", .before = from, .after = to,
+                            .effect = is_ordered ? "consumers wait until the old queues are empty" : ""});
+    else if (held.contains(topic))
+      plan.steps.push_back({.subject = subject, .field = "consumers", .before = "held", .after = to});
+    moves_writes = moves_writes || !from.empty();
+  }
+  return moves_writes;
+}
+
+/// What the command will not wait for, before it says that the old brokers can be stopped.
+void add_abandoned(change_plan& plan, const migration::cluster_state& state,
+                   const migration::migration_options& options) {
+  for (const auto& group : options.ignored_groups)
+    plan.warnings.push_back(std::string{"what group "}.append(group).append(" has not consumed stays on the old brokers"));
+  if (!state.drops_unread) return;
+  plan_loss unread{.kind = "unread", .text = "unread messages will be left on the old brokers", .count = 0};
+  std::map<topic_name, std::int64_t> by_topic;
+  std::set<std::string> readers;
+  for (const auto& source : state.sources) {
+    for (const auto& [topic, count] : source.owed.unread)
+      if (count > 0) by_topic[topic] += count;
+    readers.insert(source.owed.unknown_readers.begin(), source.owed.unknown_readers.end());
+  }
+  for (const auto& [topic, count] : by_topic) {
+    unread.count = unread.count.value_or(0) + count;
+    unread.detail.append(unread.detail.empty() ? "" : ", ").append(std::to_string(count)).append(" of topic ").append(topic.value);
+  }
+  plan.losses.push_back(std::move(unread));
+  for (const auto& who : readers)
+    plan.losses.push_back({.kind = "unread", .text = "messages may be left unread by " + who});
 }
 
 /// One command's view of the cluster, and its output.
@@ -75,13 +138,32 @@ public:
     read_consumers();
     // Without a record, the last change may have been a moment ago.
     if (state_.last_change == 0) state_.last_change = migration_time();
-    return finish(report_brokers());
+    const bool is_done = report_brokers();
+    print(as_json_ ? summary_line(is_done) + "\n" : summary_text(is_done));
+    return is_done ? exit_code::ok : exit_code::not_found;
   }
 
-  exit_code run(bool waits) {
+  /// It prints the differences.
+  change_plan plan() {
     require_targets();
     if (!report_differences())
       throw command_failed(exit_code::failed, "the migration is refused; nothing was changed");
+    change_plan made{.summary = "move cluster " + cluster_.options().cluster + " to the brokers of "
+                                + kind_of_side(false),
+                     .json_lines = {json_line{}.text("kind", "plan").str()}};
+    const bool moves_writes = add_topic_steps(made, state_);
+    const auto add = [&](const std::string& kind, const std::string& name, const std::string& text) {
+      if (kind != "warning") made.steps.push_back({.subject = kind + " " + name, .after = text});
+    };
+    if (moves_writes) {
+      migration::copy_users(cluster_, state_, add, migration::copy_mode::preview);
+      migration::copy_groups(cluster_, state_, add, migration::copy_mode::preview);
+    }
+    add_abandoned(made, state_, cluster_.options());
+    return made;
+  }
+
+  change_result run(bool waits) {
     if (state_.last_change == 0) {
       state_.last_change = migration_time();
       migration::note_change(cluster_, state_.last_change);
@@ -90,7 +172,10 @@ public:
     for (bool is_first = true;; is_first = false) {
       if (advance(is_first)) read_again();
       const bool is_done = report_brokers();
-      if (is_done || !waits || needs_operator()) return finish(is_done);
+      if (is_done || !waits || needs_operator())
+        return {.brokers = {{.state = is_done ? change_state::done : change_state::partly_done}},
+                .text = summary_text(is_done),
+                .json_lines = {summary_line(is_done)}};
       std::this_thread::sleep_for(pause);
       read_again();
     }
@@ -226,12 +311,12 @@ private:
     });
   }
 
-  exit_code finish(bool is_done) const {
-    if (as_json_)
-      print(json_line{}.text("kind", "summary").flag("canStop", is_done).str() + "\n");
-    else if (is_done)
-      print("all brokers of " + kind_of_side(true) + " can be stopped\n");
-    return is_done ? exit_code::ok : exit_code::not_found;
+  static std::string summary_line(bool is_done) {
+    return json_line{}.text("kind", "summary").flag("canStop", is_done).str();
+  }
+
+  std::string summary_text(bool is_done) const {
+    return is_done ? "all brokers of " + kind_of_side(true) + " can be stopped\n" : "";
   }
 
   bool as_json_;
@@ -243,6 +328,19 @@ private:
   std::map<broker_name, std::string> printed_;
   std::set<broker_name> stoppable_;
 };
+
+exit_code run_migration(const live_migration_options& options, const plan_flags& flags, bool waits) {
+  bool is_unfinished = false;
+  const auto code = run_file_change(flags, options.client.json, [&] {
+    const auto moving = std::make_shared<rolling_migration>(options);
+    return planned_change{moving->plan(), [moving, waits, &is_unfinished] {
+                            auto outcome = moving->run(waits);
+                            is_unfinished = outcome.state() != change_state::done;
+                            return outcome;
+                          }};
+  });
+  return is_unfinished ? exit_code::not_found : code;
+}
 
 } // namespace
 
@@ -280,13 +378,15 @@ void add_rolling_migration(CLI::App& migrate, action& chosen) {
   add_client_options(migrate, options->client);
   add_live_migration_options(migrate, *options);
   migrate.add_flag("--no-wait", *is_once, "Run the steps that are due now, and exit");
+  const auto flags = std::make_shared<plan_flags>();
+  add_plan_flags(migrate, *flags);
   migrate.footer("Copies users, groups and topics, moves the producers, copies the keys of "
                  "compacted topics, and waits until the old "
                  "brokers can be stopped. It can be interrupted and repeated. Exit code 3: they "
                  "are still needed.");
-  migrate.callback([&chosen, &migrate, options, is_once] {
+  migrate.callback([&chosen, &migrate, options, flags, is_once] {
     if (migrate.get_subcommands().empty())
-      chosen = [=] { return rolling_migration{*options}.run(!*is_once); };
+      chosen = [=] { return run_migration(*options, *flags, !*is_once); };
   });
   auto* status =
     migrate.add_subcommand("status", "Show what each old broker has not finished; changes nothing");

@@ -4,6 +4,7 @@
 #include "runtime/cli/command.hpp"
 #include "runtime/cli/commands/store_tier_commands.hpp"
 #include "runtime/cli/commands/store_truncated_command.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/terminal/progress.hpp"
 #include "runtime/format/json_line.hpp"
@@ -19,7 +20,7 @@ namespace {
 struct store_options : tier_options {
   std::string directory;
   bool json = false;
-  bool dry_run = false;
+  plan_flags flags;
   bool only_tier = false;
   std::string catalog;
 };
@@ -126,36 +127,74 @@ exit_code dump(const store_options& options) {
   return faults == 0 ? exit_code::ok : exit_code::failed;
 }
 
+struct repair_report {
+  mending_summary summary;
+  std::vector<std::string> lines; ///< faults of the files' names and sizes, and then the places
+
+  std::vector<std::string> json_lines(bool is_dry_run) const {
+    std::vector<std::string> all;
+    all.reserve(lines.size() + 1);
+    for (const auto& text : lines)
+      all.push_back(json_line{}.text("kind", "place").text("text", text).str());
+    all.push_back(json_line{}
+                    .text("kind", "summary")
+                    .flag("dryRun", is_dry_run)
+                    .number("restored", summary.restored)
+                    .number("lost", summary.lost)
+                    .number("lostBytes", summary.lost_bytes)
+                    .text("copies", summary.copies_directory)
+                    .str());
+    return all;
+  }
+};
+
+caf::expected<repair_report> run_repair(const std::string& directory, mending_mode mode) {
+  std::vector<std::string> lines;
+  auto summary = mend_store(directory, mode, [&](const std::string& text) { lines.push_back(text); });
+  if (!summary) return summary.error();
+  return repair_report{std::move(*summary), std::move(lines)};
+}
+
+change_result apply_repair(const std::string& directory) {
+  const auto report = run_repair(directory, mending_mode::write);
+  if (!report) {
+    failure why{code_of(report.error()), sentence(report.error())};
+    if (why.code == errc::store_locked) return {.error = std::move(why)};
+    return interrupted_change(std::move(why));
+  }
+  const auto& summary = report->summary;
+  std::string text;
+  for (const auto& line : report->lines)
+    text.append(line).append("\n");
+  text += summary.copies_directory.empty()
+            ? "the log is intact, nothing was changed\n"
+            : grouped(summary.restored) + " messages were restored, " + grouped(summary.lost)
+                + " places with " + readable_bytes(summary.lost_bytes)
+                + " are lost\nthe corrupt bytes are kept in " + summary.copies_directory + "\n";
+  return {.text = std::move(text), .json_lines = report->json_lines(false)};
+}
+
+planned_change plan_repair(const std::string& directory) {
+  const auto report = run_repair(directory, mending_mode::dry_run);
+  if (!report) throw command_failed(exit_code::failed, sentence(report.error()));
+  const auto& summary = report->summary;
+  change_plan plan{.summary = "repair the commit log of " + directory,
+                   .json_lines = report->json_lines(true)};
+  for (const auto& [where, outcome] : summary.places)
+    plan.steps.push_back({.subject = where, .before = "corrupt", .after = outcome});
+  plan.warnings.assign(report->lines.begin(), report->lines.end() - std::ssize(summary.places));
+  plan.losses.push_back({.kind = "corrupt",
+                         .text = "corrupt places of the log will be given up",
+                         .count = summary.lost,
+                         .detail = "another replica or a backup may have their messages. Their "
+                                   + readable_bytes(summary.lost_bytes) + " are copied to "
+                                   + summary.copies_directory});
+  return {std::move(plan), [directory] { return apply_repair(directory); }};
+}
+
 exit_code repair(const store_options& options) {
-  const auto mode = options.dry_run ? mending_mode::dry_run : mending_mode::write;
-  const auto summary = mend_store(options.directory, mode, [&](const std::string& text) {
-    print(options.json ? json_line{}.text("kind", "place").text("text", text).str() + "\n"
-                       : text + "\n");
-  });
-  if (!summary) throw command_failed(exit_code::failed, sentence(summary.error()));
-  if (options.json) {
-    print(json_line{}
-            .text("kind", "summary")
-            .flag("dryRun", options.dry_run)
-            .number("restored", summary->restored)
-            .number("lost", summary->lost)
-            .number("lostBytes", summary->lost_bytes)
-            .text("copies", summary->copies_directory)
-            .str()
-          + "\n");
-    return exit_code::ok;
-  }
-  if (summary->copies_directory.empty()) {
-    print("the log is intact, nothing was changed\n");
-    return exit_code::ok;
-  }
-  print(grouped(summary->restored) + " messages were restored, " + grouped(summary->lost)
-        + " places with " + readable_bytes(summary->lost_bytes) + " are lost\n"
-        + (options.dry_run
-             ? "this was a dry run: nothing was changed. The corrupt bytes would be copied to "
-             : "the corrupt bytes are kept in ")
-        + summary->copies_directory + "\n");
-  return exit_code::ok;
+  return run_file_change(options.flags, options.json,
+                         [&] { return plan_repair(options.directory); });
 }
 
 } // namespace
@@ -198,13 +237,13 @@ void add_store_commands(CLI::App& app, action& chosen) {
       "bornTimestamp, storeTimestamp, bornHost, offsetMsgId, reconsumeTimes, "
       "preparedTransactionOffset, bodyLength, bodySha256, properties.",
       dump);
-  add("repair", "Repair a corrupt commit log",
+  auto* repairing = add("repair", "Repair a corrupt commit log",
       "The corrupt bytes are first copied to the directory `damaged` in the store. Lost messages "
       "keep their offsets, and consumers are notified of them. The command can be repeated.\n"
       "--json prints lines of kind place (text), and finally summary: dryRun, restored, lost, "
       "lostBytes, copies.",
-      repair)
-    ->add_flag("--dry-run", options->dry_run, "Show what would be done, and change nothing");
+      repair);
+  add_plan_flags(*repairing, options->flags);
   add_rebuild_command(*store, chosen);
   add_truncated_command(*store, chosen);
 }

@@ -6,6 +6,7 @@
 #include "actors/broker/store/tier/tier_rebuild.hpp"
 #include "config/config_reader.hpp"
 #include "messages/metadata_log.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
@@ -23,6 +24,7 @@ struct rebuild_options : tier_options {
   std::vector<std::string> lineages;
   bool only_lists = false;
   bool json = false;
+  plan_flags flags;
 };
 
 template <class T>
@@ -41,32 +43,23 @@ broker_config tiered_broker(const tier_options& options) {
     .broker;
 }
 
-void print_catalogs(const std::vector<saved_catalog>& all, bool as_json) {
+std::string catalog_line(const saved_catalog& saved) {
+  return json_line{}
+    .text("catalog", saved.name)
+    .texts("lineages", saved.catalog.lineages)
+    .number("written", saved.catalog.time)
+    .number("objects", saved.catalog.objects())
+    .number("bytes", saved.catalog.bytes())
+    .str();
+}
+
+std::string catalogs_text(const std::vector<saved_catalog>& all) {
   text_table table{{"catalog", "lineages", "written", "objects", "size"}};
-  for (const auto& [name, catalog, metadata] : all) {
+  for (const auto& [name, catalog, metadata] : all)
     table.add({name.empty() ? "none" : printable_line(name),
                printable_line(delete_grant_text(catalog.lineages)), readable_time(catalog.time),
                grouped(catalog.objects()), readable_bytes(catalog.bytes())});
-    if (as_json)
-      print(json_line{}
-              .text("catalog", name)
-              .texts("lineages", catalog.lineages)
-              .number("written", catalog.time)
-              .number("objects", catalog.objects())
-              .number("bytes", catalog.bytes())
-              .str()
-            + "\n");
-  }
-  if (!as_json) print(table.render());
-}
-
-void rebuild_from(const saved_catalog& saved, const std::string& path, const store_config& config) {
-  if (std::error_code absent;
-      std::ranges::any_of(std::filesystem::directory_iterator{path, absent},
-                          [](const auto& one) { return one.path().filename() != "lost+found"; }))
-    throw command_failed(exit_code::failed, path + " is not empty");
-  file_directory directory{path};
-  tier_result(rebuild_store(directory, config, saved, system_wall_clock()()));
+  return table.render();
 }
 
 std::shared_ptr<threaded_object_store> named_tier(const broker_config& broker) {
@@ -105,7 +98,6 @@ saved_catalog without_catalog(object_store& tier, const rebuild_options& options
                          "the tier has no intact catalog, and several stores have written to it; "
                          "choose this store and its predecessors among"
                            + all);
-  print_remark("all objects are read; groups, offsets and the settings of topics are lost");
   return none;
 }
 
@@ -118,34 +110,78 @@ checked_tier findings_in(const tier_report& report) {
   return result;
 }
 
-exit_code rebuild(const rebuild_options& options) {
+std::string corrupt_catalog_text(const std::string& name) {
+  return "object " + name + " is corrupt, or of a later release, and is passed over";
+}
+
+exit_code print_catalogs(const rebuild_options& options) {
+  const auto broker = tiered_broker(options);
+  const auto catalogs = tier_result(list_catalogs(*named_tier(broker), options.catalog));
+  for (const auto& name : catalogs.corrupt)
+    print_remark(corrupt_catalog_text(name));
+  if (catalogs.intact.empty()) fail_without_catalog(broker);
+  if (!options.json) print(catalogs_text(catalogs.intact));
+  for (const auto& one : catalogs.intact)
+    if (options.json) print(catalog_line(one) + "\n");
+  return exit_code::ok;
+}
+
+change_result apply_rebuild(const saved_catalog& saved, const std::string& path,
+                            const store_config& config) {
+  file_directory directory{path};
+  if (const auto made = rebuild_store(directory, config, saved, system_wall_clock()()); !made)
+    return interrupted_change(
+      {errc::io_error,
+       printable_line(sentence(made.error())) + "; empty " + path + " before you try again"});
+  return {.text = catalogs_text({saved}) + path
+                  + " is rebuilt. It lacks users, and the messages that were not uploaded: the "
+                    "newest, pending and compacted ones\n",
+          .json_lines = {catalog_line(saved)}};
+}
+
+planned_change plan_rebuild(const rebuild_options& options) {
+  const auto& path = options.directory;
   const auto broker = tiered_broker(options);
   const auto tier = named_tier(broker);
+  if (std::error_code absent;
+      std::ranges::any_of(std::filesystem::directory_iterator{path, absent},
+                          [](const auto& one) { return one.path().filename() != "lost+found"; }))
+    throw command_failed(exit_code::failed, path + " is not empty");
+  change_plan plan{.summary = "rebuild " + path + " from the tier"};
   auto catalogs = tier_result(list_catalogs(*tier, options.catalog));
   for (const auto& name : catalogs.corrupt)
-    print_remark("object " + name + " is corrupt, or of a later release, and is passed over");
+    plan.warnings.push_back(corrupt_catalog_text(name));
   auto& found = catalogs.intact;
-  if (found.empty() && (options.only_lists || !options.catalog.empty()))
-    fail_without_catalog(broker);
-  if (options.only_lists) {
-    print_catalogs(found, options.json);
-    return exit_code::ok;
+  if (found.empty() && !options.catalog.empty()) fail_without_catalog(broker);
+  if (found.empty() || !options.lineages.empty()) {
+    found = {without_catalog(*tier, options, broker)};
+    plan.warnings.emplace_back(
+      "all objects are read; groups, offsets and the settings of topics are lost");
+    plan.is_dangerous = true;
   }
-  if (found.empty() || !options.lineages.empty()) found = {without_catalog(*tier, options, broker)};
   if (std::ranges::count_if(found, [](const auto& one) { return one.catalog.objects() > 0; }) > 1)
     throw command_failed(
       exit_code::wrong_use,
       "several stores have written to this tier; see them with --list, and choose with --catalog");
-  for (const auto& remark :
-       tier_result(add_later_uploads(*tier, found.front(), system_wall_clock()())))
-    print_remark(remark);
-  rebuild_from(found.front(), options.directory, broker.store);
-  print_catalogs({found.front()}, options.json);
-  if (!options.json)
-    print(options.directory
-          + " is rebuilt. It lacks users, and the messages that were not uploaded: the newest, "
-            "pending and compacted ones\n");
-  return exit_code::ok;
+  auto& saved = found.front();
+  for (auto& remark : tier_result(add_later_uploads(*tier, saved, system_wall_clock()())))
+    plan.warnings.push_back(std::move(remark));
+  plan.steps.push_back(
+    {.subject = "store " + path,
+     .broker = broker.broker_name,
+     .after = saved.name.empty() ? "no catalog" : "catalog " + saved.name,
+     .effect = grouped(saved.catalog.objects()) + " objects, "
+               + readable_bytes(saved.catalog.bytes())
+               + "; without users, and without messages that were not uploaded"});
+  plan.json_lines = {catalog_line(saved)};
+  return {std::move(plan), [path, config = broker.store, chosen = std::move(saved)] {
+            return apply_rebuild(chosen, path, config);
+          }};
+}
+
+exit_code rebuild(const rebuild_options& options) {
+  if (options.only_lists) return print_catalogs(options);
+  return run_file_change(options.flags, options.json, [&] { return plan_rebuild(options); });
 }
 
 } // namespace
@@ -223,6 +259,7 @@ void add_rebuild_command(CLI::App& store, action& chosen) {
     ->excludes("--catalog");
   command->add_flag("--json", options->json,
                     "JSON for scripts: catalog, lineages, written, objects, bytes");
+  add_plan_flags(*command, options->flags);
   command->footer(
     "It changes nothing in the tier, and downloads only the objects that were uploaded "
     "after the catalog.\nExits with 3 if there is neither a catalog nor an object.");

@@ -1,12 +1,13 @@
 #include "runtime/cli/commands/store_truncated_command.hpp"
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 
 #include "runtime/admin/reconciliation.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/cli/terminal/progress.hpp"
@@ -21,7 +22,7 @@ namespace cafmq::program {
 
 namespace {
 
-struct truncated_options : client_options {
+struct truncated_options : change_options {
   std::string directory;
   std::string broker;
   bool resend = false;
@@ -53,29 +54,82 @@ std::string reconciliation_text(const reconciliation& done) {
   return text;
 }
 
-exit_code resend_truncated(const truncated_options& options, store_directory& store) {
-  progress_line progress{"sent", 0};
-  std::int64_t count = 0, refused_count = 0;
-  const auto done = reconcile(client{client_settings(options).client, spoken_log()}, store,
-                              {options.broker}, [&](const auto&) { progress.update(++count); });
-  if (!done)
-    throw command_failed(exit_code::failed, "stopped after " + grouped(count) + " messages: "
-                                              + done.message() + ". The command can be repeated");
-  for (const auto& [subject, one] : done->refused) {
+std::string reconciliation_line(const reconciliation& done) {
+  std::int64_t refused_count = 0;
+  for (const auto& [subject, one] : done.refused)
     refused_count += one.count;
-    std::fprintf(stderr, "cafmq: %s refused for %s: %s\n", grouped(one.count).c_str(),
-                 printable_line(subject).c_str(), printable_line(one.reason).c_str());
-  }
   json_line line;
-  line.number("sent", done->sent).number("recalled", done->recalled);
-  line.number("refused", refused_count).texts("restored", done->restored);
-  print(options.json ? line.texts("notRepeated", done->skipped).str() + "\n"
-                     : reconciliation_text(*done));
-  if (refused_count == 0) return exit_code::ok;
-  throw command_failed(exit_code::failed,
-                       "the files are kept. Remove the cause and repeat the command, or give the "
-                       "refused records up by deleting "
-                         + options.directory + "/truncated");
+  line.number("sent", done.sent).number("recalled", done.recalled);
+  line.number("refused", refused_count).texts("restored", done.restored);
+  return line.texts("notRepeated", done.skipped).str();
+}
+
+change_result apply_resend(const truncated_options& options, const client& cluster,
+                           store_directory& store) {
+  progress_line progress{"sent", 0};
+  std::int64_t count = 0;
+  const auto done =
+    reconcile(cluster, store, {options.broker}, [&](const auto&) { progress.update(++count); });
+  if (!done)
+    return interrupted_change({errc::io_error, "stopped after " + grouped(count) + " messages: "
+                                                 + done.message()
+                                                 + ". The command can be repeated"});
+  auto outcome = done->refused.empty()
+                   ? change_result{}
+                   : interrupted_change({errc::invalid_parameter,
+                                         "the files are kept. Remove the cause and repeat the "
+                                         "command, or give the refused records up by deleting "
+                                           + options.directory + "/truncated"});
+  for (const auto& [subject, one] : done->refused)
+    outcome.notes.push_back(grouped(one.count).append(" refused for ").append(subject).append(": ").append(one.reason));
+  outcome.text = reconciliation_text(*done);
+  outcome.json_lines = {reconciliation_line(*done)};
+  return outcome;
+}
+
+change_plan plan_resend(const truncated_options& options, const client& cluster,
+                        store_directory& store) {
+  std::map<std::string, std::int64_t> by_topic;
+  const auto seen =
+    preview_reconciliation(cluster, store, {options.broker},
+                           [&](const record_view& one) { ++by_topic[std::string{one.topic}]; });
+  if (!seen) throw command_failed(exit_code::failed, seen.message());
+  change_plan plan{.summary = "resend what " + options.directory + " has set aside",
+                   .json_lines = {reconciliation_line(*seen)}};
+  const auto& master = seen->master.value;
+  for (const auto& one : seen->restored)
+    plan.steps.push_back({.subject = one, .broker = master, .after = "restored"});
+  for (const auto& [topic, count] : by_topic)
+    plan.steps.push_back({.subject = "topic " + topic,
+                          .broker = master,
+                          .field = "resent messages",
+                          .after = std::to_string(count),
+                          .effect = "stored unless the master has them"});
+  if (seen->recalled > 0)
+    plan.steps.push_back({.subject = "timers",
+                          .broker = master,
+                          .field = "recalls",
+                          .after = std::to_string(seen->recalled)});
+  for (const auto& [subject, one] : seen->refused)
+    plan.warnings.push_back(
+      grouped(one.count).append(" will be refused for ").append(subject).append(": ").append(one.reason));
+  if (!seen->refused.empty()) return plan; // the files are kept
+  for (const auto& path : seen->paths)
+    plan.steps.push_back({.subject = "file " + path, .before = "set aside"});
+  plan.losses.push_back({.kind = "changes",
+                         .text = "changes will not be repeated",
+                         .count = std::ssize(seen->skipped)});
+  for (const auto& one : seen->skipped)
+    plan.losses.back().detail.append(plan.losses.back().detail.empty() ? "" : "; ").append(one);
+  return plan;
+}
+
+exit_code resend_truncated(const truncated_options& options, store_directory& store) {
+  const client cluster{client_settings(options).client, spoken_log()};
+  return run_change(options, [&] {
+    return planned_change{plan_resend(options, cluster, store),
+                          [&] { return apply_resend(options, cluster, store); }};
+  });
 }
 
 exit_code run_truncated(const truncated_options& options) {
@@ -99,7 +153,8 @@ void add_truncated_command(CLI::App& store, action& chosen) {
   command
     ->add_option("--broker", options->broker, "Send them to this broker name, not the store's own")
     ->needs(resend);
-  add_client_options(*command, *options);
+  add_change_options(*command, *options);
+  command->get_option("--dry-run")->needs(resend);
   command->footer(
     "A replica sets aside what its new master lacks. The messages keep their ids, delivery times "
     "and open transactions. Consumers get them again if they had them before the truncation. In a "

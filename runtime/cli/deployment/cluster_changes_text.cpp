@@ -4,6 +4,8 @@
 #include <sstream>
 
 #include "config/config_show.hpp"
+#include "runtime/admin/changes/plan_parts.hpp"
+#include "runtime/cli/deployment/deployment_files.hpp"
 
 namespace cafmq::program {
 
@@ -50,19 +52,65 @@ void note_overridden(const cluster_file& file, const site_layouts& sites, std::o
   }
 }
 
+std::string shown_setting(const std::string& key, const file_setting& value) {
+  return !value.is_set() ? "not set" : is_secret_key(key.substr(key.find('.') + 1)) ? "***" : value.json;
+}
+
+void add_changed_controllers(change_plan& plan, const cluster_layout& before,
+                             const cluster_layout& after) {
+  const auto id_text = [](const layout_machine* one) {
+    return one == nullptr || one->controller_id == 0 ? "" : std::to_string(one->controller_id);
+  };
+  auto hosts = before.hosts();
+  for (const auto& one : after.machines)
+    if (before.machine(one.host) == nullptr) hosts.push_back(one.host);
+  for (const auto& host : hosts)
+    add_step(plan, {.subject = "machine " + host,
+                    .field = "controller id",
+                    .before = id_text(before.machine(host)),
+                    .after = id_text(after.machine(host))});
+}
+
 } // namespace
+
+void add_changed_settings(change_plan& plan, const std::string& node, const std::string& before,
+                          const std::string& after) {
+  auto former = keys_in(before);
+  for (const auto& [key, value] : changed_keys(former, keys_in(after)))
+    plan.steps.push_back({.subject = "node " + node,
+                          .field = key,
+                          .before = shown_setting(key, former[key]),
+                          .after = shown_setting(key, value)});
+}
+
+void add_changed_layout(change_plan& plan, const site_layouts& before, const site_layouts& after,
+                        const layout_request& options) {
+  const auto former = nodes_in(before), wanted = nodes_in(after);
+  for (const auto& id : wanted)
+    if (std::ranges::count(former, id) == 0)
+      plan.steps.push_back({.subject = "node " + id.text(), .after = "added"});
+  std::string replicas;
+  for (const auto& id : former) {
+    if (std::ranges::count(wanted, id) > 0) continue;
+    plan.steps.push_back({.subject = "node " + id.text(), .after = "removed"});
+    if (id.node != name_server_node) replicas.append(replicas.empty() ? "" : ", ").append(id.text());
+  }
+  add_changed_controllers(plan, before.first, after.first);
+  add_changed_controllers(plan, before.second, after.second);
+  if (!replicas.empty())
+    plan.warnings.push_back("the cluster will no longer have these replicas: " + replicas);
+  if (options.is_rebuild && !former.empty())
+    plan.warnings.emplace_back(
+      "the folders will describe a new cluster, and the machines of the present one refuse them");
+  plan.is_dangerous = !plan.warnings.empty();
+}
 
 std::string changed_settings_text(const std::vector<machine_file>& before,
                                   const std::vector<machine_file>& after) {
   std::map<std::string, std::string> nodes_by_change;
   const auto describe = [](const std::string& key, const file_setting& from,
                            const file_setting& to) {
-    const auto shown = [&](const file_setting& value) -> std::string {
-      return !value.is_set()                                ? "not set"
-             : is_secret_key(key.substr(key.find('.') + 1)) ? "***"
-                                                            : value.json;
-    };
-    return key + ": " + shown(from) + " -> " + shown(to);
+    return key + ": " + shown_setting(key, from) + " -> " + shown_setting(key, to);
   };
   for (const auto& one : after) {
     const auto old = std::ranges::find(before, one.id, &machine_file::id);

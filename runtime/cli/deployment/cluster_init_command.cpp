@@ -15,8 +15,8 @@
 #include "runtime/cli/deployment/cluster_changes_text.hpp"
 #include "runtime/cli/deployment/deployment_files.hpp"
 #include "runtime/cli/deployment/node_files.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/cli/security/security_folder.hpp"
-#include "runtime/format/json_line.hpp"
 
 namespace cafmq::program {
 
@@ -30,6 +30,7 @@ struct init_options {
   layout_request request;
   int days = 730;
   bool json = false;
+  plan_flags flags;
 
   fs::path own_folder() const { return fs::path{folder} / "operator"; }
   fs::path main_file() const { return own_folder() / "cluster.json"; }
@@ -339,8 +340,28 @@ std::string find_addresses(cluster_layout& layout) {
   return notes;
 }
 
-/// Checks everything before it writes anything. A repeated command completes an interrupted one.
-exit_code init_cluster(const init_options& options) {
+void write_nodes(const init_options& options, const site_layouts& sites,
+                 const std::vector<machine_file>& nodes, const security_choice& choice,
+                 security_folder& keys) {
+  keys.create();
+  keys.ensure_operator();
+  std::vector<settings> all;
+  all.reserve(nodes.size());
+  for (const auto& node : nodes)
+    all.push_back(node.values);
+  write_client_files(keys, all, choice);
+  for (const auto* site : {&sites.first, &sites.second})
+    for (const auto& machine : site->machines)
+      write_machine(options, *site, machine, keys);
+  for (const auto& one : nodes) {
+    keys.write(options.file_of(one.id.host, one.id.node), one.text,
+               one.values.has("broker") ? secret : readable);
+    keys.write(options.original_of(one.id.host, one.id.node), one.text, secret);
+  }
+}
+
+/// It only records the changes of files. A repeated command completes an interrupted one.
+planned_change plan_cluster(const init_options& options) {
   auto before = stored_layouts(options);
   const auto former = stored_nodes(options, before);
   recover_first_controllers(before.first, former);
@@ -382,33 +403,19 @@ exit_code init_cluster(const init_options& options) {
   if (!second.machines.empty()) keys.write(options.standby_file(), to_text(second), readable);
   keys.write(options.layout_file(), to_text(layout), readable);
   if (second.machines.empty()) keys.remove(options.standby_file());
-  keys.create();
-  keys.ensure_operator();
-  std::vector<settings> all;
-  all.reserve(nodes.size());
-  for (const auto& node : nodes)
-    all.push_back(node.values);
-  write_client_files(keys, all, choice);
-  for (const auto* site : {&layout, &second})
-    for (const auto& machine : site->machines)
-      write_machine(options, *site, machine, keys);
-  for (const auto& one : nodes) {
-    keys.write(options.file_of(one.id.host, one.id.node), one.text,
-               one.values.has("broker") ? secret : readable);
-    keys.write(options.original_of(one.id.host, one.id.node), one.text, secret);
-  }
+  write_nodes(options, sites, nodes, choice, keys);
   notes += write_for_operator(options, sites, nodes, keys);
   notes += forget_mistyped_hosts(options, before.first, layout, keys);
   notes += forget_mistyped_hosts(options, before.second, second, keys);
-  keys.commit();
-  if (!options.json)
-    print(notes + changed_settings_text(former, nodes)
-          + changed_layout_text(file, before, sites, options.request)
-          + steps_text(options, before, sites, keys));
-  for (const auto& one : keys.written())
-    if (options.json)
-      print(json_line{}.text("file", one.path).text("result", one.result).str() + "\n");
-  return exit_code::ok;
+  change_plan plan{.summary = "write the cluster's files to " + options.folder};
+  add_changed_layout(plan, before, sites, options.request);
+  for (const auto& one : nodes)
+    if (const auto old = std::ranges::find(former, one.id, &machine_file::id); old != former.end())
+      add_changed_settings(plan, one.id.text(), old->text, one.text);
+  return plan_files(std::move(plan), keys,
+                    notes + changed_settings_text(former, nodes)
+                      + changed_layout_text(file, before, sites, options.request)
+                      + steps_text(options, before, sites, keys));
 }
 
 } // namespace
@@ -442,6 +449,7 @@ void add_cluster_init_command(CLI::App& cluster, action& chosen) {
   init->add_flag("--rebuild", request.is_rebuild,
                  "Write the folders for empty machines, with a new set of controllers");
   init->add_flag("--json", options->json, "JSON for scripts: one object per file");
+  add_plan_flags(*init, options->flags);
   init->footer(
     "FOLDER/operator/cluster.json describes the cluster: edit it, and repeat the command. "
     "Options, and edits of the machines' files, are saved there. A new host replaces one "
@@ -449,7 +457,7 @@ void add_cluster_init_command(CLI::App& cluster, action& chosen) {
   init->callback([&chosen, options] {
     chosen = [options] {
       try {
-        return init_cluster(*options);
+        return run_file_change(options->flags, options->json, [&] { return plan_cluster(*options); });
       } catch (const fs::filesystem_error& problem) {
         throw command_failed(exit_code::failed,
                              problem.path1().string() + ": " + problem.code().message());

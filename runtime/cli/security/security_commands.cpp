@@ -6,11 +6,11 @@
 
 #include "config/config_check.hpp"
 #include "config/config_reader.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/cli/deployment/cluster_changes_text.hpp"
+#include "runtime/cli/file_change.hpp"
 #include "runtime/cli/local_cluster/local_cluster.hpp"
 #include "runtime/cli/security/security_folder.hpp"
 #include "runtime/deployment/secured_settings.hpp"
-#include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
 
 namespace cafmq::program {
@@ -27,6 +27,7 @@ struct security_options {
   std::string owner;
   int days = 730;
   bool json = false;
+  plan_flags flags;
 
   security_folder open() const {
     std::optional<security_folder::owner> ids;
@@ -101,16 +102,12 @@ security_choice choice_of(const security_options& options, const std::vector<nod
   return choice;
 }
 
-exit_code print_written(const security_options& options, security_folder& folder,
-                        const std::string& advice) {
-  folder.commit();
+planned_change plan_written(const security_options& options, change_plan plan,
+                            const security_folder& folder, const std::string& advice) {
   text_table table{{"file", "result"}};
-  for (const auto& [path, result] : folder.written()) {
-    if (options.json) print(json_line{}.text("file", path).text("result", result).str() + "\n");
+  for (const auto& [path, result] : folder.written())
     table.add({std::filesystem::proximate(path, options.folder), result});
-  }
-  if (!options.json) print(table.render() + "\n" + advice + "\n");
-  return exit_code::ok;
+  return plan_files(std::move(plan), folder, table.render() + "\n" + advice + "\n");
 }
 
 std::string advice_after_init(const security_folder& folder, const security_choice& choice) {
@@ -133,7 +130,7 @@ std::string wrong_host(const std::string& host) {
 }
 
 /// Checks everything before it writes anything, and changes the nodes' files last.
-exit_code init_security(const security_options& options) {
+planned_change plan_security(const security_options& options) {
   auto nodes = read_deployment(options);
   auto folder = options.open();
   auto choice = choice_of(options, nodes, folder);
@@ -142,7 +139,9 @@ exit_code init_security(const security_options& options) {
   if (choice.mode == cluster_tls_mode::required)
     choice.console_users = installed + "/console-users";
   std::vector<settings> all;
+  std::vector<std::string> texts_before;
   for (auto& node : nodes) {
+    texts_before.push_back(node.text);
     node.text = secured_text(node.text, node.values, node_paths(installed, node.name), choice);
     all.push_back(usable(read_settings(node.text, node.path)));
   }
@@ -164,12 +163,15 @@ exit_code init_security(const security_options& options) {
   using enum security_folder::secrecy;
   for (const auto& node : nodes)
     folder.write(node.path, node.text, node.values.has("broker") ? secret : readable);
+  change_plan plan{.summary = "secure the nodes of " + options.folder};
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    add_changed_settings(plan, nodes[i].name, texts_before[i], nodes[i].text);
   std::string notes;
   for (std::size_t i = 0; i < nodes.size(); ++i)
     if (all[i].console.use_tls && !nodes[i].values.console.use_tls)
       notes += "The console of " + nodes[i].name
                + " now uses HTTPS. Change its health checks and scrapes when you restart it.\n";
-  return print_written(options, folder, notes + advice_after_init(folder, choice));
+  return plan_written(options, std::move(plan), folder, notes + advice_after_init(folder, choice));
 }
 
 std::string wrong_node_name(const std::string& name) {
@@ -185,6 +187,7 @@ CLI::App* add_security_command(CLI::App& security, const char* name, const char*
     ->add_option("FOLDER", options.folder, "A directory with a configuration file for each node")
     ->required();
   command->add_flag("--json", options.json, "JSON for scripts: one object per file");
+  add_plan_flags(*command, options.flags);
   return command;
 }
 
@@ -234,32 +237,38 @@ void add_security_commands(CLI::App& app, action& chosen) {
     *security, "init",
     "Create an authority, certificates and an admin password, and write the settings", *options);
   add_init_options(*init, *options);
-  init->callback([&chosen, options] { chosen = [options] { return init_security(*options); }; });
+  init->callback([&chosen, options] { chosen = [options] { return run_file_change(options->flags, options->json, [&] { return plan_security(*options); }); }; });
 
   const auto add_step = [&](const char* name, const char* about, void (security_folder::*step)(),
-                            const char* advice) {
+                            const char* advice, const change_plan& plan) {
     auto* command = add_security_command(*security, name, about, *options);
-    command->callback([&chosen, options, step, advice] {
-      chosen = [=] {
-        auto folder = options->open();
-        (folder.*step)();
-        return print_written(*options, folder, advice);
-      };
+    const change_planner planner = [=] {
+      auto folder = options->open();
+      (folder.*step)();
+      const auto is_same = [](const auto& one) { return std::string_view{one.result} == "unchanged"; };
+      return plan_written(*options, std::ranges::all_of(folder.written(), is_same) ? change_plan{plan.summary} : plan, folder, advice);
+    };
+    command->callback([&chosen, options, planner] {
+      chosen = [=] { return run_file_change(options->flags, options->json, planner); };
     });
     return command;
   };
   add_days(*add_step("renew", "Issue new keys and certificates for all nodes and the operator",
                      &security_folder::renew,
-                     "Copy these files to their nodes, which load them without a restart."),
+                     "Copy these files to their nodes, which load them without a restart.", {.summary = "replace the keys and certificates of all nodes and the operator"}),
            *options);
   add_step("add-authority", "Begin to replace the authority: trust a new one beside it",
            &security_folder::add_authority,
            "Give authority.pem to all nodes, operators and applications. Then run cafmq security "
-           "renew.");
+           "renew.", {.summary = "add a new authority",
+           .warnings = {"the key of the present authority will be replaced, so it can issue no more certificates"},
+           .is_dangerous = true});
   add_step("drop-authority", "Finish replacing the authority: stop trusting the old one",
            &security_folder::drop_old_authority,
            "Give authority.pem to all nodes, operators and applications. Established connections "
-           "stay open until their node restarts.");
+           "stay open until their node restarts.", {.summary = "stop trusting the old authority",
+           .warnings = {"nodes with the new authority.pem refuse all certificates of the old authority; each node and operator must already have its renewed one"},
+           .is_dangerous = true});
 }
 
 } // namespace cafmq::program

@@ -13,7 +13,8 @@
 #include <utility>
 
 #include "config/config_check.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/cli/file_change.hpp"
+#include "runtime/format/json_line.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::program {
@@ -239,13 +240,13 @@ void security_folder::remove_folder_if_empty(const std::string& folder) {
   add_step([folder] { ::rmdir(folder.c_str()); });
 }
 
-void security_folder::commit() {
+std::string security_folder::outdated_file() const {
   for (const auto& [file, change] : changes_)
-    if (text_on_disk(file) != change.before)
-      throw command_failed(exit_code::failed,
-                           file
-                             + " has changed meanwhile, so nothing was written; run the "
-                               "command again");
+    if (text_on_disk(file) != change.before) return file;
+  return {};
+}
+
+void security_folder::commit() {
   for (const auto& step : std::exchange(steps_, {}))
     step();
   changes_.clear();
@@ -336,6 +337,30 @@ void security_folder::issue(const certificate_paths& paths, certificate_request 
   const auto made = issued(request, &authority);
   write(paths.key, to_pem(*made.key), secrecy::secret);
   write(paths.certificate, to_pem(*made.certificate), secrecy::readable);
+}
+
+planned_change plan_files(change_plan plan, security_folder folder, std::string text) {
+  auto files = folder.written();
+  for (const auto& path : folder.removed())
+    files.push_back({path, "deleted"});
+  for (const auto& [path, result] : files) {
+    plan.json_lines.push_back(json_line{}.text("file", path).text("result", result).str());
+    if (std::string_view{result} != "unchanged" && path.find("/.generated/") == std::string::npos)
+      plan.steps.push_back({.subject = "file " + path, .after = result});
+  }
+  const auto shared = std::make_shared<security_folder>(std::move(folder));
+  change_result outcome{.text = std::move(text), .json_lines = plan.json_lines};
+  return {std::move(plan), [shared, done = std::move(outcome)]() -> change_result {
+            if (const auto file = shared->outdated_file(); !file.empty())
+              return {.error = failure{errc::io_error,
+                                       file + " has changed meanwhile, so nothing was written"}};
+            try {
+              shared->commit();
+            } catch (const command_failed& why) {
+              return interrupted_change({errc::io_error, why.what()});
+            }
+            return done;
+          }};
 }
 
 void write_client_files(security_folder& folder, const std::vector<settings>& all,

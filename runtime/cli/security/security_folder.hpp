@@ -9,6 +9,7 @@
 #include <sys/types.h>
 #include <vector>
 
+#include "runtime/admin/changes/change_plan.hpp"
 #include "runtime/deployment/secured_settings.hpp"
 #include "runtime/net/certificate.hpp"
 
@@ -41,7 +42,8 @@ public:
 
   /// From now on, changes are only recorded, until `commit` carries them out in their order.
   void begin() { is_recording_ = true; }
-  /// Refuses, and changes nothing, if a file is no longer as it was when its change was recorded.
+  /// The first file that is no longer as it was when its change was recorded; empty: none.
+  std::string outdated_file() const;
   void commit();
 
   /// Creates the folder and its authority if there is none.
@@ -97,6 +99,10 @@ private:
   std::vector<std::function<void()>> steps_;
   bool is_recording_ = false;
 };
+
+/// Adds a step for each file that `folder` has recorded a change of. The plan's function commits
+/// them, and reports `text`, or an object for each file.
+planned_change plan_files(change_plan plan, security_folder folder, std::string text);
 
 /// The settings of operators and of the admin user for the nodes `all`, the admin's password, and
 /// the token for metrics.
