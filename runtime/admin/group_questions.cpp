@@ -166,7 +166,8 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
   auto flow = lanes_of(cluster, heard.responders, group);
   whole.lanes = std::move(flow.groups);
   whole.rate_limit = flow.rate_limit;
-  whole.is_paused = !settings_at(cluster, heard.responders.front(), group).consume_enable;
+  whole.is_paused = whole.details.is_paused
+                    || !settings_at(cluster, heard.responders.front(), group).consume_enable;
   return whole;
 }
 
@@ -179,8 +180,7 @@ group_settings settings_of(const cluster_questions& cluster, const group_name& g
   return cluster.ask_broker<group_updated>(broker, cafmq::update_group{group}).settings;
 }
 
-group_updated update_group(const cluster_questions& cluster, const group_name& group,
-                           const group_alteration& change) {
+cafmq::update_group group_request(const group_name& group, const group_alteration& change) {
   cafmq::update_group request{group};
   if (change.retries) request.retry_times_max = *change.retries;
   if (change.may_consume) request.consume_enable = *change.may_consume ? 1 : 0;
@@ -193,6 +193,12 @@ group_updated update_group(const cluster_questions& cluster, const group_name& g
   if (change.rate_limit)
     request.attributes[rate_limit_attribute] =
       set_or_removed(*change.rate_limit == 0 ? "" : std::to_string(*change.rate_limit));
+  return request;
+}
+
+group_updated update_group(const cluster_questions& cluster, const group_name& group,
+                           const group_alteration& change) {
+  const auto request = group_request(group, change);
   group_updated whole{{}, true};
   for (const auto& broker : cluster.masters()) {
     auto one = cluster.ask_broker<group_updated>(broker, request);
@@ -201,9 +207,8 @@ group_updated update_group(const cluster_questions& cluster, const group_name& g
   return whole;
 }
 
-/// First looks for members everywhere, so that no part of a living group is deleted.
-deleted_group delete_group(const cluster_questions& cluster, const group_name& group) {
-  const auto known = describe_group(cluster, group);
+void check_group_deletion(const consumer_group& known) {
+  const auto& group = known.summary.group;
   if (!known.summary.consumers)
     refuse(errc::group_not_exist,
            "group " + group.value + " is a producer group, which disappears with its last member");
@@ -212,6 +217,21 @@ deleted_group delete_group(const cluster_questions& cluster, const group_name& g
                                   + std::to_string(known.summary.members) + " members, such as "
                                   + known.members.begin()->first.value
                                   + "; stop them before you delete it");
+  const auto own = std::ranges::find(known.lanes, group, &lane_status::group);
+  if (own == known.lanes.end()) return;
+  if (own->state == lane_state::parent && known.lanes.size() > 1)
+    refuse(errc::no_permission, "group " + group.value + " has the lane "
+                                  + known.lanes[1].group.value + "; close and delete that first");
+  if (own->state != lane_state::parent && own->state != lane_state::closed)
+    refuse(errc::no_permission,
+           "group " + group.value + " is a lane of group " + own->parent.value
+             + (own->state == lane_state::handing_over ? "; " : "; close it, and ")
+             + "wait until cafmq group show lists it as closed");
+}
+
+/// First looks for members everywhere, so that no part of a living group is deleted.
+deleted_group delete_group(const cluster_questions& cluster, const group_name& group) {
+  check_group_deletion(describe_group(cluster, group));
   deleted_group result;
   delete_everywhere(cluster, {{}, group}, {}, [&] {
     auto deleted = ask_masters<group_deleted>(cluster, cafmq::delete_group{group});

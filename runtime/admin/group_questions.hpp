@@ -12,10 +12,16 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
 group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
                            const group_name& group);
 group_settings settings_of(const cluster_questions& cluster, const group_name& group);
+cafmq::update_group group_request(const group_name& group, const group_alteration& change);
 group_updated update_group(const cluster_questions& cluster, const group_name& group,
                            const group_alteration& change);
+/// Refuses a group with members or lanes, and a lane that is not closed.
+void check_group_deletion(const consumer_group& known);
 deleted_group delete_group(const cluster_questions& cluster, const group_name& group);
 
+/// The request for each master. Refuses a change that one of them would refuse.
+cafmq::update_group checked_lane_request(const cluster_questions& cluster, const group_name& parent,
+                                         const group_name& lane, const lane_alteration& change);
 lane_status update_lane(const cluster_questions& cluster, const group_name& parent,
                         const group_name& lane, const lane_alteration& change);
 /// The sum of these brokers' reports. Those that fail or have no lanes add nothing.

@@ -59,19 +59,26 @@ void add_details(const lag_details& from, lag_details& whole) {
   }
 }
 
-deleted_group remove_topic_from_group(const cluster_questions& cluster, const group_name& group,
-                                      const topic_name& topic) {
-  const auto known = describe_group(cluster, group);
+std::vector<broker_name> brokers_with_offsets(const consumer_group& known,
+                                              const topic_name& topic) {
+  const auto& group = known.summary.group;
   if (std::ranges::count(known.summary.subscriptions, topic, &subscription::topic) > 0)
     refuse(errc::no_permission, "members of group " + group.value + " subscribe to topic "
                                   + topic.value + "; stop them, or change their subscription");
-  deleted_group result{{}, known.unreachable};
+  std::vector<broker_name> brokers;
   for (const auto& [queue, position] : known.queues)
-    if (queue.topic == topic && std::ranges::count(result.brokers, queue.broker) == 0)
-      result.brokers.push_back(queue.broker);
-  if (result.brokers.empty() && result.unreachable.empty())
+    if (queue.topic == topic && std::ranges::count(brokers, queue.broker) == 0)
+      brokers.push_back(queue.broker);
+  if (brokers.empty() && known.unreachable.empty())
     refuse(errc::topic_not_exist, "group " + group.value + " has no offsets in topic " + topic.value
                                     + "; see its topics with: cafmq group show " + group.value);
+  return brokers;
+}
+
+deleted_group remove_topic_from_group(const cluster_questions& cluster, const group_name& group,
+                                      const topic_name& topic) {
+  const auto known = describe_group(cluster, group);
+  deleted_group result{brokers_with_offsets(known, topic), known.unreachable};
   delete_everywhere(cluster, {{}, group, topic}, {}, [&] {
     for (const auto& name : result.brokers)
       cluster.ask_broker<offsets_committed>(cluster.masters({.broker = name.value}).front(),

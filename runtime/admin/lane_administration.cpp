@@ -56,8 +56,8 @@ lane_report lanes_of(const cluster_questions& cluster, const std::vector<broker_
   return sum;
 }
 
-lane_status update_lane(const cluster_questions& cluster, const group_name& parent,
-                        const group_name& lane, const lane_alteration& change) {
+cafmq::update_group checked_lane_request(const cluster_questions& cluster, const group_name& parent,
+                                         const group_name& lane, const lane_alteration& change) {
   using verb = lane_alteration::verb;
   const auto before = describe_group(cluster, parent);
   const auto known = std::ranges::find(before.lanes, lane, &lane_status::group);
@@ -83,10 +83,17 @@ lane_status update_lane(const cluster_questions& cluster, const group_name& pare
             cluster.try_broker<group_description>(broker, cafmq::describe_group{lane}))
         if (const auto conflict = lane_usage_conflict(*group); !conflict.empty())
           refuse(errc::invalid_parameter, "group " + lane.value + " was not changed: " + conflict);
+  return lane_request(parent, lane, change);
+}
+
+lane_status update_lane(const cluster_questions& cluster, const group_name& parent,
+                        const group_name& lane, const lane_alteration& change) {
+  const auto request = checked_lane_request(cluster, parent, lane, change);
+  const auto masters = cluster.masters();
   std::optional<failure> first_failure; // a rollback must reach all others
   for (const auto& broker : masters)
     try {
-      cluster.ask_broker<group_updated>(broker, lane_request(parent, lane, change));
+      cluster.ask_broker<group_updated>(broker, request);
     } catch (const refused& end) {
       if (!first_failure) first_failure = end.why;
     }

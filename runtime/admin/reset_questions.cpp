@@ -29,7 +29,10 @@ group_move move_group(const cluster_questions& cluster, const group_name& group,
                       const topic_name& topic, const group_target& target, bool only_shows) {
   describe_group(cluster, required_group(group, target)); // refuses where there is none
   const auto shown = cluster.route(topic);
-  const auto description = describe_topic(cluster, topic);
+  auto description = describe_topic(cluster, topic);
+  std::erase_if(description.unreachable, [&](const unreachable_queues& one) {
+    return target.broker && one.queues.broker != *target.broker;
+  });
   if (!description.unreachable.empty()) {
     const auto& [queues, problem, missing_ms] = description.unreachable.front();
     refuse(

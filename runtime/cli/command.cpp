@@ -138,27 +138,6 @@ exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* c
   return brokers.empty() ? exit_code::ok : exit_code::failed;
 }
 
-std::vector<unreachable_broker> absent_with_topic(admin& cluster, const std::string& topic,
-                                                  const broker_choice& where) {
-  auto absent = value_or_fail(cluster.absent_masters(where));
-  if (absent.empty()) return absent;
-  const auto topics = value_or_fail(cluster.topic_summaries(topic, true));
-  const auto running = value_or_fail(cluster.brokers());
-  std::erase_if(absent, [&](const unreachable_broker& one) {
-    // After their restart, the name servers know no topic of a missing broker, not even the one
-    // with the broker's name.
-    if (std::ranges::count(running, one.broker, &broker_info::name) == 0
-        && (!one.missing_ms
-            || value_or_fail(cluster.topic_summaries(one.broker.value, true)).empty()))
-      return false;
-    const auto is_among = [&](const auto& parts) {
-      return std::ranges::count(parts, one.broker, &queue_route::broker) > 0;
-    };
-    return topics.empty() || !(is_among(topics.front().missing) || is_among(topics.front().queues));
-  });
-  return absent;
-}
-
 std::string read_file(const std::string& path) {
   std::ostringstream text;
   if (path == "-") {

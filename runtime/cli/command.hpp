@@ -81,9 +81,6 @@ T value_or_fail(result<T> outcome) {
 std::string gaps_text(const std::vector<unreachable_broker>& brokers, const char* consequence);
 /// The same on standard error. The command then ends with 1.
 exit_code end_with(const std::vector<unreachable_broker>& brokers, const char* consequence);
-/// The broker names without a master that have the topic, or may have it.
-std::vector<unreachable_broker> absent_with_topic(admin& cluster, const std::string& topic,
-                                                  const broker_choice& where);
 
 /// The content of a file, or of standard input for "-". Throws command_failed.
 std::string read_file(const std::string& path);

@@ -1,83 +1,40 @@
 #include "runtime/cli/topic_update.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
-#include <map>
-#include <optional>
-#include <string>
 
-#include "runtime/cli/terminal/progress.hpp"
-#include "runtime/format/table.hpp"
+#include "runtime/admin/changes/topic_plans.hpp"
+#include "runtime/admin/topic_questions.hpp"
+#include "runtime/format/printable.hpp"
 
 namespace cafmq::program {
 
-namespace {
-
-using clock = std::chrono::steady_clock;
-
-constexpr std::chrono::seconds update_interval{1};
-
-/// Without any consumer for so long, waiting has no point. Queues that move from one consumer to
-/// another are without an owner for less.
-constexpr std::chrono::seconds patience{10};
-
-std::int64_t count_of(const std::vector<unread_messages>& unread) {
-  std::int64_t sum = 0;
+std::string removal_progress::wait(const std::vector<unread_messages>& unread) {
+  // Without any consumer for so long, waiting has no point. Queues that move from one consumer to
+  // another are without an owner for less.
+  constexpr std::chrono::seconds patience{10};
+  std::int64_t left = 0;
   for (const auto& part : unread)
-    sum += part.count;
-  return sum;
-}
-
-/// Who has to consume how many: `48 by billing, 12 by no group yet`.
-std::string by_group(const std::vector<unread_messages>& unread) {
-  std::map<std::string, std::int64_t> groups;
-  for (const auto& part : unread)
-    groups[part.group.value] += part.count;
-  std::string text;
-  for (const auto& [group, count] : groups)
-    text += (text.empty() ? "" : ", ") + grouped(count) + " by "
-            + (group.empty() ? "no group yet" : group);
-  return text;
-}
-
-} // namespace
-
-changed_topic update_until_complete(stop_signal& stop,
-                                    const std::function<changed_topic()>& update) {
-  std::optional<progress_line> progress;
-  std::int64_t most = 0;
-  auto consumed_at = clock::now();
-  while (true) {
-    auto changed = update();
-    if (changed.is_complete) return changed;
-    const auto left = count_of(changed.unread);
-    if (left > 0 && !progress) {
-      std::fprintf(stderr,
-                   "cafmq: waiting until the messages in the removed queues are consumed: %s\n",
-                   by_group(changed.unread).c_str());
-      progress.emplace("consumed", left);
-    }
-    most = std::max(most, left);
-    if (progress) progress->update(most - left);
-    const bool is_consumed = std::ranges::any_of(
-      changed.unread, [](const auto& part) { return !part.owner.value.empty(); });
-    if (left == 0 || is_consumed) consumed_at = clock::now();
-    if (clock::now() - consumed_at > patience) {
-      progress.reset();
-      throw command_failed(
-        exit_code::not_found,
-        "no group is consuming the messages in the removed queues: " + by_group(changed.unread)
-          + ". Start consumers and repeat the command, or discard the messages with --drop-unread. "
-            "Until then these queues can be read, but accept no new messages.");
-    }
-    if (stop.wait_until(clock::now() + update_interval)) {
-      progress.reset();
-      throw command_failed(
-        exit_code::not_found,
-        "stopped; the removed queues can still be read. Repeat the command to continue.");
-    }
+    left += part.count;
+  if (left > 0 && !progress_) {
+    std::fprintf(stderr,
+                 "cafmq: waiting until the messages in the removed queues are consumed: %s\n",
+                 printable_line(unread_by_group(unread)).c_str());
+    progress_.emplace("consumed", left);
   }
+  most_ = std::max(most_, left);
+  if (progress_) progress_->update(most_ - left);
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_consumed =
+    std::ranges::any_of(unread, [](const auto& part) { return !part.owner.value.empty(); });
+  if (left == 0 || is_consumed || !consumed_at_) consumed_at_ = now;
+  if (now - *consumed_at_ > patience)
+    return "no group is consuming the messages in the removed queues: " + unread_by_group(unread)
+           + ". Start consumers and repeat the command, or discard the messages with "
+             "--drop-unread. Until then these queues can be read, but accept no new messages.";
+  if (stop_.wait_until(now + administration::queue_removal_interval))
+    return "stopped; the removed queues can still be read. Repeat the command to continue.";
+  return {};
 }
 
 } // namespace cafmq::program

@@ -1,17 +1,32 @@
 #pragma once
 
-#include <functional>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
-#include "runtime/cli/command.hpp"
+#include "runtime/admin/admin_types.hpp"
 #include "runtime/cli/stop_signal.hpp"
+#include "runtime/cli/terminal/progress.hpp"
 
 namespace cafmq::program {
 
-/// Repeats `update`, an `admin::update_topic`, until no queue that is to go holds messages that
-/// somebody still has to consume, and shows how far that is. Throws command_failed (not_found) when
-/// nobody consumes them, or when the user stops it; the same command goes on from there. Make
-/// `stop` before the first other thread starts.
-changed_topic update_until_complete(stop_signal& stop,
-                                    const std::function<changed_topic()>& update);
+/// The `removal_wait` of a command: it shows how far the queues that are to go are consumed. Make
+/// it before the first other thread starts.
+class removal_progress {
+public:
+  /// A sentence when nobody consumes them, or when the user stops it. The same command goes on from
+  /// there.
+  std::string wait(const std::vector<unread_messages>& unread);
+  /// Ends the progress line.
+  void finish() { progress_.reset(); }
+
+private:
+  stop_signal stop_;
+  std::optional<progress_line> progress_;
+  std::int64_t most_ = 0;
+  std::optional<std::chrono::steady_clock::time_point> consumed_at_;
+};
 
 } // namespace cafmq::program

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cassert>
 
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/scheduled_requests.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -54,15 +56,17 @@ plan_loss partial_loss(std::string kind, std::string text, const partial_count& 
 
 partial_count count_scheduled(admin& cluster, const topic_name& topic,
                               const std::set<broker_name>& brokers) {
-  constexpr std::size_t listed_max = 100, requests_max = 20;
-  const auto delayed = cluster.scheduled_messages(
-    {.topic = topic, .count_max = listed_max, .requests_max = requests_max});
-  if (!delayed) return {0, false};
-  return {std::ranges::count_if(delayed->messages,
-                                [&](const scheduled_message& one) {
-                                  return brokers.contains({std::string{one.message.broker()}});
-                                }),
-          !delayed->has_more && !delayed->is_partial && delayed->unreachable.empty()};
+  const auto counted = result_of([&] {
+    partial_count all;
+    message_cursor cursor{questions_of(cluster),
+                          administration::list_of_scheduled({.topic = topic})};
+    const auto end = cursor.read({.time = std::chrono::seconds{2}}, [&](const listed_message& one) {
+      all.count += brokers.contains({std::string{one.message.broker()}}) ? 1 : 0;
+    });
+    all.is_exact = end.is_whole();
+    return all;
+  });
+  return counted ? *counted : partial_count{0, false};
 }
 
 void add_expiry(change_plan& plan, admin& cluster, const unread_query& query,

@@ -34,7 +34,7 @@ struct partial_count {
 };
 plan_loss partial_loss(std::string kind, std::string text, const partial_count& counted);
 
-/// The messages that wait for their time on these brokers, up to a limit.
+/// The messages that wait for their time on these brokers, as far as two seconds allow.
 partial_count count_scheduled(admin& cluster, const topic_name& topic,
                               const std::set<broker_name>& brokers);
 

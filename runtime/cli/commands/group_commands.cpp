@@ -1,38 +1,36 @@
 #include <CLI/CLI.hpp>
-#include <algorithm>
-#include <cstdio>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "messages/admin/lag_report.hpp"
-#include "messages/names.hpp"
-#include "messages/storing.hpp"
+#include "runtime/admin/changes/backoff_text.hpp"
+#include "runtime/admin/changes/group_plans.hpp"
+#include "runtime/admin/changes/reset_plans.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/cli/change_command.hpp"
 #include "runtime/cli/commands/lane_commands.hpp"
-#include "runtime/cli/loss_prompt.hpp"
-#include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/cli/watch.hpp"
-#include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
+#include "runtime/format/time_zone.hpp"
 #include "runtime/system/actor_system.hpp"
 
 namespace cafmq::program {
 
 namespace {
 
-struct group_options : client_options {
+struct group_options : change_options {
   std::string group;
-  bool yes = false;
   bool watch = false;
   std::string topic;
   std::string to;
   std::string like;
   std::optional<std::int32_t> queue;
   std::string broker;
-  bool dry_run = false;
+  std::optional<retry_policy> backoff;
   std::optional<std::int32_t> retries;
   std::string consuming;
   std::string fifo;
@@ -74,13 +72,30 @@ exit_code watch_group(const group_options& options) {
   });
 }
 
+/// One line, unless the brokers differ.
+std::string retry_settings_text(admin& cluster, const consumer_group& group) {
+  if (!group.summary.consumers) return {};
+  std::set<std::string> lines;
+  if (const auto known = group_values_by_broker(cluster, group.summary.group))
+    for (const auto& [broker, values] : *known) {
+      const std::map<std::string, std::string> named{values.begin(), values.end()};
+      lines.insert("retries: " + named.at("retries") + "; backoff: " + named.at("backoff"));
+    }
+  if (lines.empty()) return "retries and backoff: unknown\n";
+  std::string text;
+  for (const auto& line : lines)
+    text.append(line).append(lines.size() > 1 ? ", on some brokers\n" : "\n");
+  return text;
+}
+
 exit_code show_group(const group_options& options) {
   if (options.watch) return watch_group(options);
-  const auto group = value_or_fail(open_admin(options).describe_group({options.group}));
+  auto cluster = open_admin(options);
+  const auto group = value_or_fail(cluster.describe_group({options.group}));
   if (options.json)
     print(json_of(group, wall_now()) + "\n");
   else
-    print(group_report(group, wall_now()));
+    print(group_report(group, wall_now()) + retry_settings_text(cluster, group));
   return end_with(group.unreachable, not_shown);
 }
 
@@ -102,6 +117,8 @@ group_target target_of(const group_options& options) {
   } else if (options.to == "last") {
     target.place = group_target::to::last;
   } else if (const auto number = parse_time(options.to)) {
+    if (const auto problem = time_zone_problem(options.to); !problem.empty())
+      throw command_failed(exit_code::wrong_use, "--to: " + problem);
     target.place = *number < offsets_below ? group_target::to::offset : group_target::to::time;
     target.value = *number;
   } else {
@@ -113,75 +130,10 @@ group_target target_of(const group_options& options) {
   return target;
 }
 
-std::string change_text(const group_move::queue& queue) {
-  const auto distance = queue.after.value - std::max<std::int64_t>(queue.before.value, 0);
-  if (distance == 0) return "-";
-  return grouped(std::abs(distance)) + (distance > 0 ? " skipped" : " redelivered");
-}
-
-void confirm_skip(admin& cluster, const group_options& options, const group_target& target) {
-  std::vector<unread_messages> skipped;
-  for (const auto& one :
-       value_or_fail(cluster.move_group({options.group}, {options.topic}, target, true)).queues)
-    if (one.before != no_offset && one.after > one.before)
-      skipped.push_back({one.queue, one.after - one.before});
-  confirm_loss(skipped, "will be skipped", options.yes);
-}
-
-/// `at_most`: the upper bound, because an estimate can be too low.
-void confirm_lost_place(const consumer_group& group, std::int64_t at_most, const std::string& what,
-                        bool is_confirmed) {
-  if (at_most == 0) return;
-  confirm_loss("group " + group.summary.group.value + " will lose its place before "
-                 + (group.details.accuracy == lag_accuracy::exact ? "" : "up to ")
-                 + grouped(at_most) + " unread messages " + what,
-               is_confirmed);
-}
-
-/// A group with members or lanes is not deleted, nor is a lane that is not closed, and the deletion
-/// says so.
-void confirm_deletion(admin& cluster, const group_options& options) {
-  const auto group = value_or_fail(cluster.describe_group({options.group}));
-  const auto own = std::ranges::find(group.lanes, group.summary.group, &lane_status::group);
-  if (group.summary.members > 0
-      || (own != group.lanes.end() && (own->state != lane_state::closed || !own->problem.empty())))
-    return;
-  confirm_lost_place(group, group.details.at_most(), "and retries", options.yes);
-  confirm_loss(cluster.unread({dead_letter_topic_of({options.group})}),
-               "among its dead letters will be deleted", options.yes);
-}
-
 exit_code reset_group(const group_options& options) {
-  const auto target = target_of(options);
+  const group_reset request{{options.group}, {options.topic}, target_of(options)};
   auto cluster = open_admin(options);
-  if (!options.dry_run) confirm_skip(cluster, options, target);
-  const auto absent = options.dry_run
-                        ? std::vector<unreachable_broker>{}
-                        : absent_with_topic(cluster, options.topic, {.broker = options.broker});
-  const auto moved =
-    value_or_fail(cluster.move_group({options.group}, {options.topic}, target, options.dry_run));
-  text_table table{{"broker", "queue", "from", "to", "messages"}};
-  for (const auto& queue : moved.queues) {
-    const auto before = queue.before == no_offset ? std::string{"-"} : grouped(queue.before.value);
-    table.add({queue.queue.broker.value, std::to_string(queue.queue.id.value), before,
-               grouped(queue.after.value), change_text(queue)});
-    if (options.json)
-      print(queue_line(queue.queue)
-              .number("from", queue.before.value)
-              .number("to", queue.after.value)
-              .flag("isDone", !options.dry_run && moved.is_complete)
-              .str()
-            + "\n");
-  }
-  if (!options.json) {
-    print(table.render());
-    if (options.dry_run) print("nothing was changed\n");
-  }
-  if (!moved.is_complete)
-    say("some members are still processing messages; the reset takes effect when they finish. See: "
-        "cafmq group show "
-        + options.group + " --watch");
-  return end_with(absent, "its queues were not reset; repeat this with --broker when it is back");
+  return run_change(options, [&] { return plan_group_reset(cluster, request); });
 }
 
 group_alteration alteration_of(const group_options& options) {
@@ -196,97 +148,21 @@ group_alteration alteration_of(const group_options& options) {
   return change;
 }
 
-/// The broker's response has only the first two settings; the others are shown if they were named.
 exit_code set_group(const group_options& options) {
-  const auto change = alteration_of(options);
+  const group_update request{{options.group}, alteration_of(options), options.backoff};
   auto cluster = open_admin(options);
-  const auto absent = value_or_fail(cluster.absent_masters());
-  const auto [now, is_new] = value_or_fail(cluster.create_or_update_group({options.group}, change));
-  json_line line;
-  line.text("group", options.group)
-    .number("retries", now.retry_times_max)
-    .flag("consuming", now.consume_enable);
-  auto text = (is_new ? "created group " : "group ") + options.group
-              + ": a failed message is retried " + grouped(now.retry_times_max) + " times"
-              + (now.consume_enable ? "" : "; consumption is paused");
-  if (change.is_fifo) {
-    line.flag("fifo", *change.is_fifo);
-    text += "; FIFO consumption is " + options.fifo;
-  }
-  if (change.lite_parent) {
-    const auto& parent = change.lite_parent->value;
-    line.text("liteParent", parent);
-    text += parent.empty() ? "; it is not a lite group" : "; it consumes lite topics of " + parent;
-  }
-  if (!options.lite_model.empty()) {
-    line.text("liteModel", options.lite_model);
-    text += "; lite subscriptions are " + options.lite_model;
-  }
-  if (options.rate) {
-    line.number("rateLimit", *options.rate);
-    text += *options.rate == 0 ? "; its rate is not limited"
-                               : "; it gets at most " + grouped(*options.rate) + " messages/s";
-  }
-  if (is_new) line.flag("created", true);
-  print((options.json ? line.str() : text) + "\n");
-  return end_with(absent, "it takes the change from the other brokers when it is back");
-}
-
-/// A deletion is recorded only for brokers without a master, and not for those that are silent.
-exit_code end_of_deletion(const deleted_group& deleted,
-                          const std::vector<unreachable_broker>& absent) {
-  auto silent = deleted.unreachable;
-  std::erase_if(silent, [&](const unreachable_broker& one) {
-    return std::ranges::count(absent, one.broker, &unreachable_broker::broker) > 0;
-  });
-  const auto outcome =
-    end_with(silent, "it may not have the deletion; repeat this when it is back");
-  return absent.empty() ? outcome : end_with(absent, "it takes the deletion when it is back");
+  return run_change(options, [&] { return plan_group_update(cluster, request); });
 }
 
 exit_code remove_group(const group_options& options) {
   auto cluster = open_admin(options);
-  confirm_deletion(cluster, options);
-  const auto absent = value_or_fail(cluster.absent_masters());
-  const auto deleted = value_or_fail(cluster.delete_group({options.group}));
-  if (options.json) {
-    std::vector<std::string> brokers;
-    for (const auto& broker : deleted.brokers)
-      brokers.push_back(broker.value);
-    print(json_line{}.text("group", options.group).texts("deletedFrom", brokers).str() + "\n");
-  } else {
-    for (const auto& broker : deleted.brokers)
-      print("deleted group " + options.group + " and its offsets from " + broker.value + "\n");
-  }
-  return end_of_deletion(deleted, absent);
+  return run_change(options, [&] { return plan_group_deletion(cluster, {options.group}); });
 }
 
 exit_code remove_topic_of_group(const group_options& options) {
   auto cluster = open_admin(options);
-  const topic_name topic{options.topic};
-  const auto group = value_or_fail(cluster.describe_group({options.group}));
-  const auto& topics = group.details.topics;
-  if (const auto own = std::ranges::find(topics, topic, &topic_lag_details::topic);
-      own != topics.end()
-      && std::ranges::count(group.summary.subscriptions, topic, &subscription::topic) == 0)
-    confirm_lost_place(group, own->at_most, "of topic " + topic.value, options.yes);
-  const auto absent = value_or_fail(cluster.absent_masters());
-  const auto removed = value_or_fail(cluster.remove_group_topic({options.group}, topic));
-  const auto text = "removed topic " + topic.value + " from group " + options.group + " on ";
-  std::vector<std::string> brokers;
-  brokers.reserve(removed.brokers.size());
-  for (const auto& broker : removed.brokers) {
-    brokers.push_back(broker.value);
-    if (!options.json) print(text + broker.value + "\n");
-  }
-  if (options.json)
-    print(json_line{}
-            .text("group", options.group)
-            .text("topic", topic.value)
-            .texts("removedFrom", brokers)
-            .str()
-          + "\n");
-  return end_of_deletion(removed, absent);
+  return run_change(options,
+                    [&] { return plan_offset_removal(cluster, {options.group}, {options.topic}); });
 }
 
 void add_remove_topic_command(CLI::App& group, action& chosen) {
@@ -296,8 +172,7 @@ void add_remove_topic_command(CLI::App& group, action& chosen) {
   remove->add_option("GROUP", options->group, "The group; its members can keep running")
     ->required();
   remove->add_option("TOPIC", options->topic, "A topic that no member subscribes to")->required();
-  add_yes_flag(*remove, options->yes);
-  add_client_options(*remove, *options);
+  add_change_options(*remove, *options);
   remove->footer("The topic keeps its messages. If the group subscribes to it again, it starts "
                  "like a new group.");
   remove->callback(
@@ -310,6 +185,15 @@ void add_set_options(CLI::App& set, group_options& options) {
     .add_option("--retries", options.retries,
                 "Number of retries before a failed message becomes a dead letter; initially 16")
     ->check(zero_or_more);
+  set
+    .add_option_function<std::string>(
+      "--backoff", [&options](const std::string& text) { options.backoff = parse_backoff(text); },
+      "Delays before the retries: 30s is constant, 1s..5m doubles, 1s..5mx3 triples, 10s,1m,1h "
+      "lists them; default: the broker's")
+    ->type_name("DELAYS")
+    ->check([](const std::string& text) -> std::string {
+      return parse_backoff(text) ? "" : backoff_forms;
+    });
   set.add_option("--consuming", options.consuming, "off: pause delivery to the group's members")
     ->check(CLI::IsMember({"on", "off"}));
   set
@@ -369,19 +253,18 @@ void add_group_commands(CLI::App& app, action& chosen) {
   reset->add_option("--queue", options->queue, "Only in the queues with this id")
     ->check(zero_or_more);
   reset->add_option("-b,--broker", options->broker, "Only in the queues of this broker");
-  reset->add_flag("--dry-run", options->dry_run, "Only show what would change");
-  add_yes_flag(*reset, options->yes);
-  add_client_options(*reset, *options);
+  add_change_options(*reset, *options);
   reset->footer("Members finish their current messages and resume at the new offsets; their "
                 "commits cannot undo the reset.\n"
                 "TIME is milliseconds since 1970, 2026-11-25T15:04:05[Z], or yyyyMMddHHmmss: each "
-                "queue resumes at the first message stored at that time or later.\n"
+                "queue resumes at the first message stored at that time or later. A time in the "
+                "future is refused.\n"
                 "--like can create a new group.");
   reset->callback([&chosen, options] { chosen = [options] { return reset_group(*options); }; });
 
   auto* set = group->add_subcommand("set", "Create a consumer group, or change its settings");
   add_set_options(*set, *options);
-  add_client_options(*set, *options);
+  add_change_options(*set, *options);
   set->callback([&chosen, options] { chosen = [options] { return set_group(*options); }; });
 
   add_lane_commands(*group, chosen);
@@ -390,8 +273,7 @@ void add_group_commands(CLI::App& app, action& chosen) {
   auto* remove =
     group->add_subcommand("delete", "Delete a consumer group without members, with its offsets");
   remove->add_option("GROUP", options->group, "The group")->required();
-  add_yes_flag(*remove, options->yes);
-  add_client_options(*remove, *options);
+  add_change_options(*remove, *options);
   remove->footer(
     "Repeat it if a broker was unreachable. A later group with this name starts as a new group.");
   remove->callback([&chosen, options] { chosen = [options] { return remove_group(*options); }; });

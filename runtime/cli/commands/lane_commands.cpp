@@ -4,13 +4,14 @@
 #include <memory>
 
 #include "messages/topic_retention.hpp"
-#include "runtime/admin/reports/lane_views.hpp"
+#include "runtime/admin/changes/group_plans.hpp"
+#include "runtime/cli/change_command.hpp"
 
 namespace cafmq::program {
 
 namespace {
 
-struct lane_options : client_options {
+struct lane_options : change_options {
   std::string parent;
   std::string lane;
   std::string absence;
@@ -29,15 +30,8 @@ std::chrono::seconds absence_in(const std::string& text) {
 exit_code change_lane(lane_options& options) {
   if (!options.absence.empty()) options.change.absence = absence_in(options.absence);
   auto cluster = open_admin(options);
-  const auto absent = value_or_fail(cluster.absent_masters());
-  const auto now =
-    value_or_fail(cluster.update_lane({options.parent}, {options.lane}, options.change));
-  auto text = "lane " + options.lane + " of group " + options.parent + " is " + name_of(now.state);
-  if (now.state == lane_state::open) text += ", and gets " + share_text(now);
-  if (now.state == lane_state::handing_over)
-    text += " its unfinished messages; see: cafmq group show " + options.parent;
-  print((options.json ? json_of(now) : text) + "\n");
-  return end_with(absent, "it takes the change from the other brokers when it is back");
+  const lane_update request{{options.parent}, {options.lane}, options.change};
+  return run_change(options, [&] { return plan_lane_update(cluster, request); });
 }
 
 } // namespace
@@ -68,7 +62,7 @@ void add_lane_commands(CLI::App& group, action& chosen) {
           "After this time without consumers, the parent gets the lane's messages; initially 5m")
         ->type_name("TIME|off");
     }
-    add_client_options(*command, *options);
+    add_change_options(*command, *options);
     command->callback([&chosen, options, what] {
       options->change.action = what;
       chosen = [options] { return change_lane(*options); };

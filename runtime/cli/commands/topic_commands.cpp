@@ -1,17 +1,14 @@
 #include <CLI/CLI.hpp>
-#include <cstdio>
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
 
 #include "messages/compaction.hpp"
 #include "messages/deduplication.hpp"
-#include "messages/topic_retention.hpp"
-#include "messages/topic_size_limit.hpp"
-#include "runtime/admin/compacted_topic.hpp"
-#include "runtime/cli/command.hpp"
-#include "runtime/cli/loss_prompt.hpp"
-#include "runtime/cli/spoken_log.hpp"
+#include "runtime/admin/changes/topic_plans.hpp"
+#include "runtime/admin/changes/topic_values.hpp"
+#include "runtime/cli/change_command.hpp"
 #include "runtime/cli/topic_update.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -20,366 +17,53 @@ namespace cafmq::program {
 
 namespace {
 
-struct topic_options : client_options {
+struct topic_options : change_options {
   std::string topic;
   std::string pattern;
-  std::string cluster;
-  std::string broker;
-  int queues = 0; ///< 0: not given; likewise below
-  int read_queues = 0;
-  int write_queues = 0;
-  std::string permission;
-  std::string type;
-  std::string retention;
-  std::string size_limit;
-  std::string at_limit;
-  std::string deduplicate;
-  bool order = false;
+  broker_choice where;
+  typed_topic_settings settings;
   bool compacted = false;
   bool all = false;
   bool drop_unread = false;
-  bool yes = false;
 };
 
-std::string permission_text(std::int32_t perm) {
-  std::string text;
-  if ((perm & permission::read) != 0) text += 'r';
-  if ((perm & permission::write) != 0) text += 'w';
-  return text.empty() ? "-" : text;
-}
-
-std::int32_t permission_of(const std::string& text) {
-  if (text == "r" || text == "4") return permission::read;
-  if (text == "w" || text == "2") return permission::write;
-  if (text == "rw" || text == "wr" || text == "6") return permission::read_write;
-  throw command_failed(exit_code::wrong_use, "--perm is r, w, rw, or RocketMQ's 4, 2, 6");
-}
-
-std::chrono::seconds window_of(const std::string& text) {
-  if (text == "none") return {};
-  const auto window = parse_deduplication_window(text);
-  if (!window)
-    throw command_failed(
-      exit_code::wrong_use,
-      "--deduplicate is a time from 1s to 72h with its unit, such as 10m or 1h, or none");
-  return *window;
-}
-
-/// What the options say of a topic's shape.
 topic_alteration wanted_change(const topic_options& options) {
-  topic_alteration change;
-  if (options.queues > 0) change.read_queues = change.write_queues = options.queues;
-  if (options.read_queues > 0) change.read_queues = options.read_queues;
-  if (options.write_queues > 0) change.write_queues = options.write_queues;
-  if (!options.permission.empty()) change.perm = permission_of(options.permission);
-  if (options.order) change.order = true;
-  if (!options.retention.empty()) {
-    change.retention =
-      options.retention == "default" ? std::chrono::seconds{0} : parse_retention(options.retention);
-    if (!change.retention || (change.retention->count() == 0 && options.retention != "default"))
-      throw command_failed(
-        exit_code::wrong_use,
-        "--retention is a time such as 30m, 12h or 90d, of at most 10 years, or default");
-  }
-  if (!options.size_limit.empty()) {
-    change.size_limit_bytes =
-      options.size_limit == "none" ? 0 : parse_size_limit(options.size_limit);
-    if (!change.size_limit_bytes)
-      throw command_failed(exit_code::wrong_use,
-                           "--size-limit is a size from 1K to 1024T, such as 500M or 10G, or none");
-  }
-  if (!options.at_limit.empty()) change.expires_at_size_limit = options.at_limit == "expire";
-  if (!options.deduplicate.empty()) change.deduplication_window = window_of(options.deduplicate);
-  if (options.type.empty()) return change;
-  change.type = parse_message_type(options.type);
-  if (!change.type)
-    throw command_failed(exit_code::wrong_use, "--type is normal, fifo, delay, transaction, "
-                                               "priority, lite, or mixed for all of them");
-  return change;
-}
-
-/// What a topic takes: `all`, or one type.
-std::string taken_messages(const topic_config& config) {
-  const auto type = type_of(config);
-  return type == message_type::any ? "all" : "only " + std::string{name_of(type)};
-}
-
-std::string retention_shown(const topic_config& config) {
-  const auto own = retention_of(config);
-  return own.count() > 0 ? retention_text(own) : "default";
-}
-
-const char* at_limit_word(bool expires_oldest) { return expires_oldest ? "expire" : "refuse"; }
-
-std::string size_limit_shown(const topic_config& config) {
-  const auto limit = size_limit_of(config);
-  if (limit.bytes == 0) return "none";
-  return size_limit_text(limit.bytes) + ", then " + at_limit_word(limit.expires_oldest);
-}
-
-std::string window_shown(const topic_config& config) {
-  const auto window = deduplication_window_of(config);
-  return window.count() > 0 ? deduplication_window_text(window) : "none";
-}
-
-void add_window(json_line& line, const topic_config& config) {
-  line.number("deduplicationWindowSeconds", deduplication_window_of(config).count());
-}
-
-void add_size_limit(json_line& line, const size_limit& limit) {
-  line.number("sizeLimitBytes", limit.bytes);
-  if (limit.bytes > 0) line.text("atLimit", at_limit_word(limit.expires_oldest));
-}
-
-void warn_of_retention(const topic_alteration& change) {
-  if (change.retention && change.retention->count() > 0)
-    std::fputs("cafmq: with a retention per topic, brokers copy unexpired messages out of the "
-               "segments that they delete. Apache RocketMQ and CafMQ 1.0 cannot read those, so a "
-               "return to either would lose them.\n",
-               stderr);
-}
-
-broker_choice chosen_brokers(const topic_options& options) {
-  return {options.cluster, options.broker};
-}
-
-json_line config_line(const broker_name& broker, const topic_config& config) {
-  json_line line;
-  line.text("brokerName", broker.value)
-    .text("topic", config.topic.value)
-    .number("readQueueNums", config.read_queues)
-    .number("writeQueueNums", config.write_queues)
-    .text("perm", permission_text(config.perm))
-    .text("messageType", name_of(type_of(config)))
-    .flag("order", config.order)
-    .flag("compacted", is_compacted(config))
-    .text("retention", retention_shown(config));
-  add_size_limit(line, size_limit_of(config));
-  add_window(line, config);
-  return line;
-}
-
-void warn_unless_routed(bool routed) {
-  if (!routed) std::fprintf(stderr, "cafmq: the name server does not show the change yet\n");
-}
-
-/// Fails if a broker with the topic has no master.
-exit_code end_of_change(admin& cluster, const topic_options& options, const std::string& advice) {
-  const auto absent = absent_with_topic(cluster, options.topic, chosen_brokers(options));
-  return end_with(absent, ("its topic " + options.topic + " is unchanged; " + advice).c_str());
-}
-
-/// Whether a changed limit finds more bytes on a broker than it keeps.
-bool expires_by_size(admin& cluster, const topic_options& options, const topic_alteration& change) {
-  if (!change.size_limit_bytes && !change.expires_at_size_limit) return false;
-  const auto described = value_or_fail(cluster.describe_topic({options.topic}));
-  return std::ranges::any_of(described.usage, [&](const auto& one) {
-    const auto& [broker, usage] = one;
-    const auto limit = change.size_limit_bytes.value_or(usage.limit_bytes);
-    const bool is_stricter = !usage.expires_oldest || limit < usage.limit_bytes;
-    return (options.broker.empty() || options.broker == broker.value) && limit > 0 && is_stricter
-           && change.expires_at_size_limit.value_or(usage.expires_oldest)
-           && (usage.bytes < 0 || usage.bytes - usage.pending_bytes > limit);
-  });
-}
-
-void confirm_update(admin& cluster, const topic_options& options) {
-  const auto change = wanted_change(options);
-  const auto confirm = [&](std::int32_t first_queue, std::optional<std::chrono::seconds> age,
-                           const char* fate) {
-    confirm_loss(cluster.unread({{options.topic}, chosen_brokers(options), first_queue, age}), fate,
-                 options.yes);
-  };
-  if (change.perm && (*change.perm & permission::read) == 0) confirm(0, {}, "will be unreadable");
-  if (change.read_queues && options.drop_unread)
-    confirm(*change.read_queues, {}, "will be removed with their queues");
-  if (expires_by_size(cluster, options, change))
-    confirm(0, {}, "can expire, because the topic is above that limit");
-  if (change.retention)
-    confirm_expiry(cluster, {{options.topic}, chosen_brokers(options), 0, change.retention},
-                   "will expire", options.yes);
-}
-
-// -- create --------------------------------------------------------------------------------------
-
-const char* word_for(topic_outcome outcome) {
-  switch (outcome) {
-    case topic_outcome::created: return "created";
-    case topic_outcome::was_there: return "unchanged";
-    case topic_outcome::differs: return "differs";
-    case topic_outcome::failed: break;
-  }
-  return "failed";
-}
-
-std::string text_of(const ensured_topic::on_broker& part) {
-  switch (part.outcome) {
-    case topic_outcome::created: return "created";
-    case topic_outcome::was_there: return "already exists";
-    case topic_outcome::differs: return "exists with different settings";
-    case topic_outcome::failed: break;
-  }
-  return part.missing_ms ? "broker " + missing_text(*part.missing_ms) : part.problem;
-}
-
-/// The options that say a topic's shape, as they were typed.
-std::string shape_text(const topic_options& options) {
-  std::string text;
-  if (options.queues > 0) text += " --queues " + std::to_string(options.queues);
-  if (options.read_queues > 0) text += " --read-queues " + std::to_string(options.read_queues);
-  if (options.write_queues > 0) text += " --write-queues " + std::to_string(options.write_queues);
-  if (!options.permission.empty()) text += " --perm " + options.permission;
-  if (!options.type.empty()) text += " --type " + options.type;
-  if (!options.retention.empty()) text += " --retention " + options.retention;
-  if (!options.size_limit.empty()) text += " --size-limit " + options.size_limit;
-  if (!options.at_limit.empty()) text += " --at-limit " + options.at_limit;
-  if (!options.deduplicate.empty()) text += " --deduplicate " + options.deduplicate;
-  return text + (options.order ? " --order" : "");
-}
-
-/// What the user can do about brokers that do not have the topic as it was wanted.
-std::string advice_for(const ensured_topic& ensured, const topic_options& options) {
-  const auto any = [&](topic_outcome outcome) {
-    return std::ranges::any_of(
-      ensured.brokers, [&](const auto& broker) { return broker.second.outcome == outcome; });
-  };
-  std::string advice;
-  if (any(topic_outcome::differs) && options.compacted)
-    advice += "Compaction and the queues of a compacted topic are fixed at its creation.\n";
-  else if (any(topic_outcome::differs))
-    advice +=
-      "To change it there: cafmq topic update " + options.topic + shape_text(options) + "\n";
-  if (any(topic_outcome::failed))
-    advice +=
-      "When that is solved, repeat this command; it changes nothing where the topic exists.\n";
-  return advice;
-}
-
-result<ensured_topic> ensure_as_wanted(const topic_options& options) {
-  const auto change = wanted_change(options);
-  if (!options.compacted)
-    return open_admin(options).ensure_topic({options.topic}, change, chosen_brokers(options));
-  const client shared{client_settings(options).client, spoken_log()};
-  return compacted_topic{shared, {options.topic}}.create(change, chosen_brokers(options));
+  const auto change = parse_topic_settings(options.settings);
+  if (!change) throw command_failed(exit_code::wrong_use, "--" + change.message());
+  return *change;
 }
 
 exit_code create_topic(const topic_options& options) {
-  warn_of_retention(wanted_change(options));
-  const auto ensured = value_or_fail(ensure_as_wanted(options));
-  warn_unless_routed(ensured.routed);
-  text_table table{{"broker", "read queues", "write queues", "permission", "messages", "result"}};
-  for (const auto& [broker, part] : ensured.brokers) {
-    const auto& config = part.config;
-    const bool failed = part.outcome == topic_outcome::failed;
-    if (options.json) {
-      auto line = failed ? json_line{}.text("brokerName", broker.value).text("topic", options.topic)
-                         : config_line(broker, config);
-      line.text("outcome", word_for(part.outcome));
-      if (failed) line.text("problem", part.problem);
-      print(line.str() + "\n");
-    }
-    if (failed)
-      table.add({broker.value, "", "", "", "", text_of(part)});
-    else
-      table.add({broker.value, std::to_string(config.read_queues),
-                 std::to_string(config.write_queues), permission_text(config.perm),
-                 taken_messages(config), text_of(part)});
-  }
-  if (!options.json) print(table.render() + advice_for(ensured, options));
-  return ensured.is_complete() ? exit_code::ok : exit_code::failed;
-}
-
-// -- update, delete ------------------------------------------------------------------------------
-
-std::string update_advice(const topic_options& options) {
-  if (!options.broker.empty()) return "update it again when the broker is back";
-  const auto change = wanted_change(options);
-  return std::string{"it takes the change from the other brokers when it is back"}
-         + (change.read_queues || change.write_queues
-              ? ", except that fewer queues need this command again"
-              : "");
+  const topic_creation request{
+    {options.topic}, wanted_change(options), options.where, options.compacted};
+  auto cluster = open_admin(options);
+  return run_change(options, [&] { return plan_topic_creation(cluster, request); });
 }
 
 exit_code update_existing(const topic_options& options) {
-  warn_of_retention(wanted_change(options));
-  stop_signal stop;
+  const topic_update request{{options.topic},
+                             wanted_change(options),
+                             options.where,
+                             options.drop_unread ? unread_policy::give_up : unread_policy::keep};
+  removal_progress progress;
   auto cluster = open_admin(options);
-  confirm_update(cluster, options);
-  const auto changed = update_until_complete(stop, [&, change = wanted_change(options)] {
-    return value_or_fail(
-      cluster.update_topic({options.topic}, change, chosen_brokers(options),
-                           options.drop_unread ? unread_policy::give_up : unread_policy::keep));
+  return run_change(options, [&] {
+    auto change = plan_topic_update(cluster, request,
+                                    [&](const auto& unread) { return progress.wait(unread); });
+    change.apply = [&progress, apply = std::move(change.apply)] {
+      auto outcome = apply();
+      progress.finish();
+      return outcome;
+    };
+    return change;
   });
-  warn_unless_routed(changed.routed);
-  text_table table{{"broker", "topic", "read queues", "write queues", "permission", "messages",
-                    "retention", "size limit", "deduplication"}};
-  for (const auto& [broker, config] : changed.brokers) {
-    if (options.json) print(config_line(broker, config).str() + "\n");
-    table.add({broker.value, config.topic.value, std::to_string(config.read_queues),
-               std::to_string(config.write_queues), permission_text(config.perm),
-               taken_messages(config), retention_shown(config), size_limit_shown(config),
-               window_shown(config)});
-  }
-  if (!options.json) print("updated\n" + table.render());
-  return end_of_change(cluster, options, update_advice(options));
-}
-
-/// Delayed messages and undecided transactions are in no queue of their topic yet.
-void confirm_pending_loss(admin& cluster, const topic_options& options) {
-  constexpr std::size_t listed_max = 100, requests_max = 20;
-  constexpr std::int32_t transactions_max = 1'000;
-  const topic_name topic{options.topic};
-  const auto described = cluster.describe_topic(topic);
-  if (!described) return;
-  std::set<std::string> brokers;
-  for (const auto& [broker, usage] : described->usage)
-    if ((options.broker.empty() || options.broker == broker.value)
-        && (usage.bytes < 0 || usage.pending_bytes > 0))
-      brokers.insert(broker.value);
-  if (brokers.empty()) return;
-  std::int64_t count = 0;
-  const auto delayed = cluster.scheduled_messages(
-    {.topic = topic, .count_max = listed_max, .requests_max = requests_max});
-  bool is_exact = delayed && !delayed->has_more && !delayed->is_partial;
-  if (delayed)
-    for (const auto& one : delayed->messages)
-      count += brokers.contains(std::string{one.message.broker()}) ? 1 : 0;
-  for (const auto& undecided : {cluster.open_transactions(transactions_max),
-                                cluster.parked_transactions(transactions_max)}) {
-    is_exact &= undecided && undecided->open == std::ssize(undecided->transactions);
-    if (!undecided) continue;
-    for (const auto& one : undecided->transactions)
-      count += one.facts.queue.topic == topic && brokers.contains(one.broker.value) ? 1 : 0;
-  }
-  if (count == 0 && is_exact) return;
-  confirm_loss((count == 0 ? "any" : (is_exact ? "" : "at least ") + grouped(count))
-                 + " delayed or undecided transactional messages will be deleted",
-               options.yes);
 }
 
 exit_code remove_topic(const topic_options& options) {
   auto cluster = open_admin(options);
-  value_or_fail(cluster.brokers());
-  const auto unread = cluster.unread({{options.topic}, chosen_brokers(options)});
-  // What has refused the count usually refuses the deletion, too.
-  const bool warns_afterwards = !unread && !asks_before_loss(options.yes);
-  if (!warns_afterwards) confirm_loss(unread, "will be deleted", options.yes);
-  confirm_pending_loss(cluster, options);
-  if (options.broker.empty())
-    for (const auto& one : absent_with_topic(cluster, options.topic, chosen_brokers(options)))
-      confirm_loss("any unread messages on broker " + one.broker.value
-                     + " will be deleted when it is back, and they cannot be counted",
-                   options.yes);
-  const auto deleted =
-    value_or_fail(cluster.delete_topic({options.topic}, chosen_brokers(options)));
-  if (warns_afterwards) confirm_loss(unread, "were deleted", true);
-  warn_unless_routed(deleted.routed);
-  for (const auto& [broker, config] : deleted.brokers)
-    if (options.json)
-      print(json_line{}.text("brokerName", broker.value).text("topic", options.topic).str() + "\n");
-    else
-      print("deleted " + options.topic + " on " + broker.value + "\n");
-  return end_of_change(cluster, options, "it deletes the topic when it is back");
+  return run_change(options, [&] {
+    return plan_topic_deletion(cluster, {{options.topic}, options.where});
+  });
 }
 
 // -- list, show ----------------------------------------------------------------------------------
@@ -406,10 +90,25 @@ exit_code explain_empty_list(const topic_options& options, admin& cluster) {
   return exit_code::ok;
 }
 
+/// After its restart, a name server knows no topic of a missing broker, not even the one with the
+/// broker's name.
+std::vector<unreachable_broker> with_unknown_topics(admin& cluster,
+                                                    std::vector<unreachable_broker> absent) {
+  std::erase_if(absent, [&](const unreachable_broker& one) {
+    return !value_or_fail(cluster.topic_summaries(one.broker.value, true)).empty();
+  });
+  return absent;
+}
+
 exit_code show_topics(const topic_options& options) {
   auto cluster = open_admin(options);
   const auto topics = value_or_fail(cluster.topic_summaries(options.pattern, options.all));
-  if (topics.empty()) return explain_empty_list(options, cluster);
+  const auto absent = cluster.absent_masters();
+  const auto masterless = absent ? *absent : std::vector<unreachable_broker>{};
+  const auto unknown = with_unknown_topics(cluster, masterless);
+  const auto* const consequence = "its topics are unknown, and are not listed";
+  if (topics.empty())
+    return unknown.empty() ? explain_empty_list(options, cluster) : end_with(unknown, consequence);
   std::map<broker_name, std::int64_t> missing;
   for (const auto& broker : value_or_fail(cluster.missing_brokers()))
     missing.emplace(broker.broker, broker.missing_ms);
@@ -417,10 +116,14 @@ exit_code show_topics(const topic_options& options) {
   std::string lines; // JSON; with one write, since there may be thousands
   const auto add = [&](const topic_name& topic, const queue_route& queues,
                        const std::int64_t* missing_ms) {
+    const bool has_master =
+      std::ranges::count(masterless, queues.broker, &unreachable_broker::broker) == 0;
     if (options.json) lines += list_line(topic, queues, missing_ms);
     table.add({topic.value, queues.broker.value, std::to_string(queues.read_queues),
                std::to_string(queues.write_queues), permission_text(queues.perm),
-               missing_ms != nullptr ? missing_text(*missing_ms) : "serving"});
+               missing_ms != nullptr ? missing_text(*missing_ms)
+               : has_master          ? "serving"
+                                     : "no master"});
   };
   for (const auto& topic : topics) {
     for (const auto& queues : topic.queues)
@@ -429,7 +132,7 @@ exit_code show_topics(const topic_options& options) {
       add(topic.topic, queues, &missing[queues.broker]);
   }
   print(options.json ? lines : table.render());
-  return exit_code::ok;
+  return end_with(unknown, consequence);
 }
 
 void add_unreachable(const topic_options& options, const unreachable_queues& part,
@@ -489,6 +192,15 @@ std::string windows_text(const std::string& topic,
          + " --deduplicate " + deduplication_window_text(*windows.rbegin()) + "\n";
 }
 
+std::string kept_text(const broker_name& broker,
+                      const std::map<broker_name, topic_config>& settings) {
+  const auto own = settings.find(broker);
+  const auto begin = "retention on " + broker.value + ": ";
+  if (own == settings.end()) return begin + "unknown; message types: unknown\n";
+  return begin + retention_shown(own->second) + "; message types: " + taken_messages(own->second)
+         + "\n";
+}
+
 exit_code show_topic(const topic_options& options) {
   text_table table{
     {"broker", "queue", "min offset", "max offset", "messages", "last stored", "state"}};
@@ -510,7 +222,10 @@ exit_code show_topic(const topic_options& options) {
       .number("maxTimestamp", bounds.max_timestamp)
       .text("perm", permission_text(perm))
       .flag("compacted", compacted.contains(queue.broker));
-    if (settings.contains(queue.broker)) add_window(line, settings.at(queue.broker));
+    if (const auto own = settings.find(queue.broker); own != settings.end())
+      line.number("deduplicationWindowSeconds", deduplication_window_of(own->second).count())
+        .text("messageType", name_of(type_of(own->second)))
+        .text("retention", retention_shown(own->second));
     if (options.json) print(add_usage(line, topic.usage.at(queue.broker)).str() + "\n");
     table.add(
       {queue.broker.value, std::to_string(queue.id.value), grouped(bounds.min.value),
@@ -523,7 +238,7 @@ exit_code show_topic(const topic_options& options) {
     add_unreachable(options, part, table);
   auto text = table.render();
   for (const auto& [broker, usage] : topic.usage)
-    text += usage_text(broker, usage);
+    text.append(usage_text(broker, usage)).append(kept_text(broker, settings));
   if (!options.json) print(text + windows_text(options.topic, settings));
   return topic.unreachable.empty() ? exit_code::ok : exit_code::failed;
 }
@@ -539,7 +254,10 @@ CLI::App* add(CLI::App& topic, const char* name, const char* about,
                         "Only topics that match this pattern: * matches any text, ? one character");
   else
     command->add_option("TOPIC", options->topic, "The topic")->required();
-  add_client_options(*command, *options);
+  if (run == show_topics || run == show_topic)
+    add_client_options(*command, *options);
+  else
+    add_change_options(*command, *options);
   command->callback([&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
   return command;
 }
@@ -552,13 +270,12 @@ CLI::Option* add_text(CLI::App& command, const char* name, std::string& value, c
 }
 
 void add_place(CLI::App& command, topic_options& options) {
-  add_text(command, "-c,--cluster", options.cluster, "Only on brokers of this cluster");
-  add_text(command, "-b,--broker", options.broker, "Only on this broker");
+  add_text(command, "-c,--cluster", options.where.cluster, "Only on brokers of this cluster");
+  add_text(command, "-b,--broker", options.where.broker, "Only on this broker");
 }
 
-void add_shape(CLI::App& command, topic_options& options) {
-  constexpr int queues_max = 65'536;
-  const CLI::Range count{1, queues_max};
+void add_shape(CLI::App& command, typed_topic_settings& options) {
+  const CLI::Range count{1, typed_queues_max};
   command.add_option("--queues", options.queues, "Queues on each broker; a new topic has 4")
     ->check(count);
   command.add_option("--read-queues", options.read_queues, "Number of read queues")->check(count);
@@ -616,13 +333,12 @@ void add_topic_commands(CLI::App& app, action& chosen) {
     add(*topic, "delete", "Delete a topic with all its messages", options, chosen, remove_topic);
   for (auto* command : {create, update, remove})
     add_place(*command, *options);
-  for (auto* command : {update, remove})
-    add_yes_flag(*command, options->yes);
   for (auto* command : {create, update})
-    add_shape(*command, *options);
+    add_shape(*command, options->settings);
   add(*topic, "list", "List all topics with their queues", options, chosen, show_topics)
     ->add_flag("--all", options->all, "Include system topics");
-  add(*topic, "show", "Show the queues of a topic with their offsets, and its size", options,
+  add(*topic, "show",
+      "Show the queues of a topic with their offsets, and its size, retention and type", options,
       chosen, show_topic)
     ->footer("Exits with 1 if a broker of the topic is missing or does not respond.");
 }

@@ -258,10 +258,9 @@ function fieldOf({name, label, is = 'text', options, help, placeholder, list, is
   );
 }
 
-/// For a viewer the buttons are there, but they say why nothing happens.
-export const may = {change: true};
-export const change = (text, question, kind = '') => {
-  const button = action(text, () => askFirst(typeof question === 'function' ? question() : question), kind);
-  if (!may.change) Object.assign(button.given, {disabled: true, title: 'A viewer has read-only access.'});
-  return button;
-};
+/// What this user may do; nothing until the node has said it. `administer`: change settings, brokers and users.
+export const may = {change: false, administer: false};
+
+/// A button for a change. A read-only user gets none.
+export const change = (text, question, kind = '') =>
+  may.change && action(text, () => askFirst(typeof question === 'function' ? question() : question), kind);

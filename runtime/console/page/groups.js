@@ -5,6 +5,7 @@ import * as changes from './changes.js';
 import {chart} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
+import {settingText} from './group_changes.js';
 import {laneTable} from './lanes.js';
 import {messageBody} from './message_parts.js';
 import {empty, figures, filter, groupLink, heading, lacking, pager, section, table, tag, topicLink} from './parts.js';
@@ -46,11 +47,13 @@ export const groupsPage = {
       ],
       nothing: like
         ? empty(`No group has “${like}” in its name.`)
-        : empty(
-            'There is no group yet.',
-            'A group is created when its first member joins: ',
-            h('code', null, 'cafmq consume TOPIC --group NAME --from first'),
-          ),
+        : unreachable.length > 0
+          ? empty('The groups are unknown while a broker does not respond.')
+          : empty(
+              'There is no group yet.',
+              'A group is created when its first member joins: ',
+              h('code', null, 'cafmq consume TOPIC --group NAME --from first'),
+            ),
     }),
     pager(total, 'groups'),
   ],
@@ -68,26 +71,29 @@ const shownStuck = 3;
 
 let known = {of: '', lags: []}; // of the group that is shown, for an hour
 
+/// The next message that the group's subscription selects. If that is unknown, no other one is shown for it.
+async function headOf(group, queue) {
+  const place = {topic: queue.topic, broker: queue.brokerName, queue: queue.queueId};
+  try {
+    const {offset} = await ask('next-offset', {group, ...place});
+    if (offset === null) return {queue};
+    const {messages} = await ask('messages', {...place, offset, count: 1}).catch(() => ({messages: []}));
+    return {queue, offset, message: messages.find(({queueOffset}) => queueOffset === offset)};
+  } catch {
+    return {queue, offset: Math.max(queue.committedOffset, queue.minOffset)};
+  }
+}
+
 async function load({group}) {
   if (known.of !== group) known = {of: group, lags: []};
-  const answer = await ask('group', {group, since: known.lags.at(-1)?.[0]});
+  const [answer, {brokers: settings}] = await Promise.all([
+    ask('group', {group, since: known.lags.at(-1)?.[0]}),
+    ask('group-settings', {group}).catch(() => ({brokers: []})), // they are then shown as unknown
+  ]);
   known.lags = [...known.lags, ...answer.lags].slice(-360);
-  const heads = await Promise.all(
-    standing(answer.group)
-      .slice(0, shownStuck)
-      .map(async (queue) => {
-        const offset = Math.max(queue.committedOffset, queue.minOffset);
-        const found = await ask('messages', {
-          topic: queue.topic,
-          broker: queue.brokerName,
-          queue: queue.queueId,
-          offset,
-          count: 1,
-        }).catch(() => ({messages: []}));
-        return {queue: {...queue, committedOffset: offset}, message: found.messages[0]};
-      }),
-  );
-  return {...answer, heads};
+  const isPaused = answer.isPaused || settings.some(({consuming}) => consuming === 'off');
+  const queues = isPaused ? [] : standing(answer.group).slice(0, shownStuck); // a pause explains them all
+  return {...answer, settings, isPaused, heads: await Promise.all(queues.map((queue) => headOf(group, queue)))};
 }
 
 /// "192.0.2.7@4711#..." is process 4711 on 192.0.2.7.
@@ -97,7 +103,7 @@ export function whoIs(client) {
 }
 
 /// The message at which a queue stands, and the ways out.
-function stuck(group, {queue, message}, topics) {
+function stuck(group, {queue, offset, message}, topics) {
   const {topic, brokerName, queueId, owner, unmovedMs, lag} = queue;
   return h(
     'article',
@@ -125,8 +131,8 @@ function stuck(group, {queue, message}, topics) {
       'div',
       {class: 'actions'},
       message && h('a', {class: 'button main', href: link('message', {id: message.offsetMsgId, topic})}, 'Inspect'),
-      change('Skip it', () => changes.skipMessage(group, queue), 'danger'),
-      change('Reset offsets', () => changes.moveGroup(group, topics)),
+      offset !== undefined && change('Skip it', () => changes.skipMessage(group, queue, offset), 'danger'),
+      change('Reset offsets', () => changes.resetGroup(group, topics, queue)),
     ),
     owner &&
       h(
@@ -142,7 +148,7 @@ function stuck(group, {queue, message}, topics) {
 export const groupPage = {
   title: ({group}) => group,
   load,
-  draw({group: one, at: time, troubles, heads, ...settings}, {group}) {
+  draw({group: one, at: time, troubles, heads, settings, isPaused}, {group}) {
     const topics = one.topics.map(({topic}) => topic);
     const isConsuming = one.kind === 'consumers';
     const lags = one.lagAccuracy === 'unknown' ? known.lags : [...known.lags, [time, one.lag]];
@@ -151,18 +157,19 @@ export const groupPage = {
         group,
         isConsuming ? ['a group that consumes ', one.subscriptions || 'nothing now'] : 'a producer group',
         isConsuming && [
-          topics.length > 0 && change('Move', () => changes.moveGroup(group, topics)),
+          topics.length > 0 && change('Reset offsets', () => changes.resetGroup(group, topics)),
+          !isPaused && change('Pause', () => changes.pauseGroup(group)),
           change('Settings', () => changes.setGroup(group, settings)),
           h('a', {class: 'button', href: link('dead-letters', {group})}, 'Dead letters'),
-          change('Delete', () => changes.deleteGroup(group, one), 'danger'),
+          change('Delete', () => changes.deleteGroup(group), 'danger'),
         ],
       ),
-      settings.isPaused &&
+      isPaused &&
         h(
           'p',
           {class: 'notice warn'},
           '◆ It is paused: its members get no messages. ',
-          change('Resume', () => changes.endPause(group)),
+          change('Resume', () => changes.resumeGroup(group)),
         ),
       one.rateLimit > 0 && h('p', {class: 'notice'}, `It gets at most ${count(one.rateLimit)} messages per second.`),
       troubles.map((sentence) => h('p', {class: 'notice bad', key: sentence}, '▲ ', sentence, '.')),
@@ -181,6 +188,8 @@ export const groupPage = {
             ['Lag time', age(one.waitingSince)],
             ['Members', count(one.memberCount)],
             ['Queues', count(one.queues.length)],
+            ['Retries', settingText(settings, 'retries')],
+            ['Backoff', settingText(settings, 'backoff')],
           ),
           h(
             'div',
@@ -196,7 +205,7 @@ export const groupPage = {
         ],
       one.lanes.length > 0 && section('Lanes', laneTable(one.lanes)),
       section('Members', members(one)),
-      one.queues.length > 0 && section('Queues', queues(one)),
+      one.queues.length > 0 && section('Queues', queueTable(one, isPaused)),
     ];
   },
 };
@@ -223,7 +232,7 @@ const members = (one) =>
 
 const queuesMax = 500;
 
-const queues = (one) => [
+const queueTable = (one, isPaused) => [
   table({
     label: 'Queues',
     keyOf: placeOf,
@@ -242,7 +251,8 @@ const queues = (one) => [
       {title: 'Member', is: 'wide', cell: ({owner}) => owner && h('span', {title: owner}, whoIs(owner))},
       {
         title: 'State',
-        cell: ({unmovedMs}) => unmovedMs >= stuckAfter && tag('bad', `stuck for ${duration(unmovedMs)}`),
+        cell: ({unmovedMs}) =>
+          isPaused ? tag('warn', 'paused') : unmovedMs >= stuckAfter && tag('bad', `stuck for ${duration(unmovedMs)}`),
       },
     ],
   }),

@@ -8,15 +8,17 @@ import {count} from './text.js';
 const setLane = ({parent, group, percent}) => ({
   title: `Share of ${group}`,
   verb: 'Set it',
-  fields: [{name: 'percent', label: 'Percent of the keys', is: 'number', value: percent}],
-  command: (values) => ['group', 'lane', 'set', parent, group, '--percent', String(values.percent)],
+  fields: [{name: 'percent', label: 'Percent of the keys', is: 'number', value: percent, isNeeded: true}],
+  change: 'lane-set',
+  given: {parent, lane: group},
 });
 
 const closeLane = ({parent, group}) => ({
   title: `Close the lane ${group}?`,
   verb: 'Close it',
   about: `${parent} gets its unfinished messages and retries, and all new messages.`,
-  command: () => ['group', 'lane', 'close', parent, group],
+  change: 'lane-close',
+  given: {parent, lane: group},
 });
 
 const actions = (lane) =>

@@ -1,7 +1,6 @@
 // The dialogs for topics.
 
-import {brokerChoice, go, option, optionsOf, rare} from './change_fields.js';
-import {counted} from './text.js';
+import {brokerChoice, go, rare} from './change_fields.js';
 
 const permissions = [
   ['rw', 'send and consume'],
@@ -20,12 +19,7 @@ const topicDetails = rare(
   {name: 'read-queues', label: 'Read queues', is: 'number'},
   {name: 'write-queues', label: 'Write queues', is: 'number'},
   {name: 'order', label: 'Mark it as an order topic', is: 'check'},
-  {
-    name: 'retention',
-    label: 'Retention',
-    placeholder: '12h, 90d, default',
-    help: 'With this, a return to Apache RocketMQ or CafMQ 1.0 can lose messages.',
-  },
+  {name: 'retention', label: 'Retention', placeholder: '12h, 90d, default'},
   {name: 'size-limit', label: 'Size limit on each broker', placeholder: '500M, 10G, none'},
   {
     name: 'at-limit',
@@ -62,15 +56,8 @@ export const createTopic = () => ({
     {name: 'type', label: 'Messages', is: 'choice', options: [['', 'of all types'], ...kinds]},
     ...topicDetails,
   ],
-  command: ({topic, queues, perm, type, ...details}) => [
-    'topic',
-    'create',
-    topic,
-    ...option('--queues', queues),
-    ...(perm === 'rw' ? [] : ['--perm', perm]),
-    ...option('--type', type),
-    ...optionsOf(topicDetails, details),
-  ],
+  change: 'topic-create',
+  request: (fields) => ({...fields, perm: fields.perm === 'rw' ? '' : fields.perm}),
   then: ({topic}) => go('topic', {topic})(),
 });
 
@@ -99,26 +86,17 @@ export const changeTopic = (topic, queues) => ({
     },
     ...topicDetails,
   ],
-  command: (values) => [
-    'topic',
-    'update',
-    topic,
-    ...option('--queues', values.queues),
-    ...option('--perm', values.perm),
-    ...option('--type', values.type),
-    ...(values.drop === true && isShrunk(values, queues) ? ['--drop-unread'] : []),
-    ...optionsOf(topicDetails, values),
-  ],
+  change: 'topic-update',
+  given: {topic},
 });
 
-export const deleteTopic = (topic, messages, groups) => ({
+export const deleteTopic = (topic) => ({
   title: `Delete ${topic}?`,
   verb: 'Delete the topic',
   danger: true,
-  about:
-    `${counted(messages, 'message')} will be deleted permanently` +
-    (groups > 0 ? `, and ${counted(groups, 'group')} will find nothing there.` : '.'),
+  about: 'This cannot be undone.',
   fields: brokerChoice,
-  command: (values) => ['topic', 'delete', topic, ...optionsOf(brokerChoice, values)],
+  change: 'topic-delete',
+  given: {topic},
   then: go('topics'),
 });

@@ -92,6 +92,8 @@ export const topicPage = {
     const messages = stored(one);
     const queuesOfEach = Math.max(0, ...one.queues.map(({queueId}) => queueId + 1));
     const latest = Math.max(0, ...one.queues.map(({lastStored}) => lastStored));
+    const isWhole = one.unreachable.length === 0;
+    const partial = (number) => (isWhole ? count(number) : number > 0 ? `at least ${count(number)}` : 'unknown');
     return [
       heading(
         topic,
@@ -99,7 +101,7 @@ export const topicPage = {
         change('Send', () => changes.sendMessage(topic)),
         h('a', {class: 'button', href: link('messages', {topic})}, 'Its messages'),
         change('Change', () => changes.changeTopic(topic, queuesOfEach)),
-        change('Delete', () => changes.deleteTopic(topic, messages, one.groups.length), 'danger'),
+        change('Delete', () => changes.deleteTopic(topic), 'danger'),
       ),
       one.unreachable.map(({brokerName, problem}) =>
         h('p', {class: 'notice bad', key: brokerName}, `Its queues on ${brokerName} are not listed: ${problem}.`),
@@ -107,12 +109,12 @@ export const topicPage = {
       figures(
         ['In', `${rate(one.in)}/s`],
         ['Out', `${rate(one.out)}/s`],
-        ['Stored', count(messages)],
+        ['Stored', partial(messages)],
         ['Size', sizeText(one.size)],
-        ['Size limit', one.sizeLimits.length > 0 ? bytes(totalLimit(one)) : 'none'],
-        ['Deduplication', one.deduplicationWindows.join(', ') || '–'],
+        ['Size limit', one.sizeLimits.length > 0 ? bytes(totalLimit(one)) : isWhole ? 'none' : 'unknown'],
+        ['Deduplication', one.deduplicationWindows.join(', ') || 'unknown'],
         ['Newest', ago(latest)],
-        ['Queues', count(one.queues.length)],
+        ['Queues', partial(one.queues.length)],
       ),
       flows(topic, one.at, one),
       ...(one.sizeLimits.length > 0 ? [sizeLimits(one.sizeLimits)] : []),
@@ -128,11 +130,13 @@ export const topicPage = {
             {title: 'Lag time', is: 'number', cell: ({waitingSince}) => age(waitingSince)},
             {title: 'Members', is: 'number', cell: ({members}) => count(members)},
           ],
-          nothing: empty(
-            'No group consumes it.',
-            'To try it: ',
-            h('code', null, `cafmq consume ${topic} --group NAME --from first`),
-          ),
+          nothing: isWhole
+            ? empty(
+                'No group consumes it.',
+                'To try it: ',
+                h('code', null, `cafmq consume ${topic} --group NAME --from first`),
+              )
+            : empty('Its groups are unknown while a broker does not respond.'),
         }),
       ),
       section(

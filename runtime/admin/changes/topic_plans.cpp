@@ -1,0 +1,446 @@
+#include "runtime/admin/changes/topic_plans.hpp"
+
+#include <algorithm>
+
+#include "actors/rules/name_rules.hpp"
+#include "messages/admin/topic_configs.hpp"
+#include "messages/compaction.hpp"
+#include "messages/deduplication.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/changes/plan_parts.hpp"
+#include "runtime/admin/changes/topic_values.hpp"
+#include "runtime/admin/topic_questions.hpp"
+#include "runtime/format/table.hpp"
+
+namespace cafmq {
+
+namespace {
+
+using topic_by_broker = std::map<broker_name, topic_config>;
+
+/// Holds nullopt if the master does not have the topic.
+result<std::optional<topic_config>> topic_at(admin& cluster, const broker_info& master,
+                                             const topic_name& topic) {
+  return result_of([&]() -> std::optional<topic_config> {
+    auto known = questions_of(cluster).try_broker<topic_configs>(master, get_topic_configs{topic});
+    if (!known && code_of(known.error()) != errc::topic_not_exist) refuse(master, known.error());
+    if (!known || known->topics.empty()) return std::nullopt;
+    return std::move(known->topics.front());
+  });
+}
+
+/// Refuses if a master does not respond, so that a change does not begin where it cannot end.
+topic_by_broker topic_on_masters(admin& cluster, const topic_name& topic,
+                                 const broker_choice& where) {
+  if (topic.value.empty()) refuse(check_name(topic).error());
+  topic_by_broker found;
+  for (const auto& master : questions_of(cluster).masters(where))
+    if (auto known = value_or_refuse(topic_at(cluster, master, topic)))
+      found.emplace(master.name, std::move(*known));
+  return found;
+}
+
+[[noreturn]] void refuse_absent_topic(admin& cluster, const topic_name& topic) {
+  value_or_refuse(cluster.route(topic));
+  refuse(errc::topic_not_exist, "topic " + topic.value + " is not on the chosen brokers");
+}
+
+void add_topic_steps(change_plan& plan, const broker_name& broker, const topic_config& before,
+                     const topic_config& after) {
+  add_steps(plan, "topic " + after.topic.value, broker.value, values_of(before), values_of(after));
+}
+
+void warn_of_retention(change_plan& plan, const topic_alteration& change) {
+  if (change.retention && change.retention->count() > 0)
+    plan.warnings.emplace_back(
+      "with a retention per topic, brokers copy unexpired messages out of the segments that they "
+      "delete. Apache RocketMQ and CafMQ 1.0 cannot read those, so a return to either would lose "
+      "them.");
+}
+
+/// A repeat that goes to a broker with another window would be stored.
+void refuse_mixed_windows(admin& cluster, const topic_name& topic, const topic_alteration& change,
+                          const broker_choice& where) {
+  if (!change.deduplication_window || (where.broker.empty() && where.cluster.empty())) return;
+  const auto chosen = questions_of(cluster).masters(where);
+  for (const auto& [broker, config] : value_or_refuse(cluster.topic_settings(topic)))
+    if (std::ranges::count(chosen, broker, &broker_info::name) == 0
+        && deduplication_window_of(config) != *change.deduplication_window)
+      refuse(errc::invalid_parameter, "the brokers of topic " + topic.value
+                                        + " need the same deduplication window, and that of "
+                                        + broker.value + " is " + window_shown(config)
+                                        + "; omit --broker and --cluster");
+}
+
+void note_route(change_result& outcome, bool is_routed) {
+  if (!is_routed) outcome.notes.emplace_back("the name server does not show the change yet");
+}
+
+/// After a change has stopped at `why`: asks each broker whether it has it.
+change_result
+after_failure(admin& cluster, const topic_by_broker& before, const failure& why,
+              const std::function<bool(const broker_name&, const topic_config*)>& has_change) {
+  change_result outcome{.error = why};
+  const auto running = cluster.brokers();
+  for (const auto& [broker, config] : before) {
+    auto state = change_state::unknown;
+    for (const auto& master : running ? *running : std::vector<broker_info>{})
+      if (master.name == broker && master.id == 0)
+        if (const auto now = topic_at(cluster, master, config.topic))
+          state = has_change(broker, *now ? &**now : nullptr) ? change_state::done
+                                                              : change_state::not_done;
+    outcome.brokers.push_back({broker.value, state});
+  }
+  return outcome;
+}
+
+// -- create --------------------------------------------------------------------------------------
+
+void add_creation(change_plan& plan, const broker_name& broker, const topic_creation& request) {
+  topic_config usual, made;
+  usual.topic = made.topic = request.topic;
+  if (request.is_compacted) {
+    made.read_queues = made.write_queues = 1;
+    made.attributes[cleanup_policy_attribute] = compaction_policy;
+  }
+  request.settings.apply_to(made);
+  const auto subject = "topic " + request.topic.value;
+  plan.steps.push_back({subject, broker.value, "", "", "exists"});
+  const auto defaults = values_of(usual), values = values_of(made);
+  for (std::size_t i = 0; i < values.size(); ++i)
+    if (values[i] != defaults[i] || values[i].first.ends_with("queues"))
+      plan.steps.push_back({subject, broker.value, values[i].first, "", values[i].second});
+}
+
+void warn_of_existing(change_plan& plan, const broker_name& broker, const topic_config& known,
+                      const topic_creation& request) {
+  auto wanted = known;
+  request.settings.apply_to(wanted);
+  if (wanted != known || (request.is_compacted && !is_compacted(known)))
+    plan.warnings.push_back("topic " + request.topic.value + " exists on " + broker.value
+                            + " with different settings, which stay as they are");
+}
+
+void add_created(change_result& outcome, text_table& table, const topic_name& topic,
+                 const broker_name& broker, const ensured_topic::on_broker& part) {
+  if (part.outcome == topic_outcome::failed) {
+    outcome.json_lines.push_back(json_line{}
+                                   .text("brokerName", broker.value)
+                                   .text("topic", topic.value)
+                                   .text("outcome", "failed")
+                                   .text("problem", part.problem)
+                                   .str());
+    table.add({broker.value, "", "", "", "", part.problem});
+    return;
+  }
+  const auto& config = part.config;
+  const bool is_new = part.outcome == topic_outcome::created;
+  const bool differs = part.outcome == topic_outcome::differs;
+  outcome.json_lines.push_back(config_line(broker, config)
+                                 .text("outcome", is_new    ? "created"
+                                                  : differs ? "differs"
+                                                            : "unchanged")
+                                 .str());
+  table.add({broker.value, std::to_string(config.read_queues), std::to_string(config.write_queues),
+             permission_text(config.perm), taken_messages(config),
+             is_new    ? "created"
+             : differs ? "exists with different settings"
+                       : "already exists"});
+}
+
+change_state state_of_creation(admin& cluster, const topic_name& topic, const broker_name& broker,
+                               const ensured_topic::on_broker& part) {
+  if (part.outcome == topic_outcome::differs || part.missing_ms) return change_state::not_done;
+  if (part.outcome != topic_outcome::failed) return change_state::done;
+  const auto masters = result_of([&] { return questions_of(cluster).masters({"", broker.value}); });
+  if (!masters) return change_state::unknown;
+  const auto now = topic_at(cluster, masters->front(), topic);
+  const bool is_absent = now ? !now->has_value() : now.code() == errc::no_permission;
+  return is_absent ? change_state::not_done : change_state::unknown;
+}
+
+change_result apply_creation(admin& cluster, const topic_creation& request) {
+  using administration::cleanup_policy;
+  auto ensured = administration::ensure_topic(
+    questions_of(cluster), request.topic, request.settings, request.where,
+    request.is_compacted ? cleanup_policy::compaction : cleanup_policy::any);
+  change_result outcome;
+  note_route(outcome, ensured.routed);
+  text_table table{{"broker", "read queues", "write queues", "permission", "messages", "result"}};
+  std::set<topic_outcome> seen;
+  for (const auto& [broker, part] : ensured.brokers) {
+    seen.insert(part.outcome);
+    add_created(outcome, table, request.topic, broker, part);
+    outcome.brokers.push_back(
+      {broker.value, state_of_creation(cluster, request.topic, broker, part)});
+  }
+  outcome.text = table.render();
+  if (seen.contains(topic_outcome::differs))
+    outcome.text +=
+      request.is_compacted
+        ? "Compaction and the queues of a compacted topic are fixed at its creation.\n"
+        : "To change it there: cafmq topic update " + request.topic.value
+            + options_for(request.settings) + "\n";
+  if (seen.contains(topic_outcome::failed))
+    outcome.text +=
+      "When that is solved, repeat this command; it changes nothing where the topic exists.\n";
+  return outcome;
+}
+
+// -- update --------------------------------------------------------------------------------------
+
+/// Whether the new limit finds more bytes on the broker than it keeps.
+bool expires_by_size(const topic_config& before, const topic_config& after,
+                     const result<topic_description>& described, const broker_name& broker) {
+  const auto old = size_limit_of(before), limit = size_limit_of(after);
+  if (limit.bytes == 0 || !limit.expires_oldest || (old.expires_oldest && old.bytes <= limit.bytes))
+    return false;
+  if (!described || !described->usage.contains(broker)) return true;
+  const auto& usage = described->usage.at(broker);
+  return usage.bytes < 0 || usage.bytes - usage.pending_bytes > limit.bytes;
+}
+
+void add_update_losses(change_plan& plan, admin& cluster, const topic_update& request,
+                       const topic_by_broker& before, const topic_by_broker& after) {
+  const auto& [topic, change, where, unread] = request;
+  const auto anywhere = [&](const auto& holds) {
+    return std::ranges::any_of(
+      before, [&](const auto& one) { return holds(one.second, after.at(one.first), one.first); });
+  };
+  const auto lose = [&](std::int32_t first_queue, const char* fate) {
+    plan.losses.push_back(
+      unread_loss(cluster.unread({request.topic, request.where, first_queue}), fate));
+  };
+  if (anywhere([](const auto& old, const auto& now, const auto&) {
+        return (old.perm & ~now.perm & permission::read) != 0;
+      }))
+    lose(0, "will be unreadable");
+  if (anywhere([](const auto& old, const auto& now, const auto&) {
+        return now.read_queues < old.read_queues;
+      })) {
+    if (unread == unread_policy::give_up)
+      lose(change.read_queues.value_or(0), "will be removed with their queues");
+    else
+      plan.warnings.emplace_back("the last queues get no new messages, and are removed with their "
+                                 "history when every group has consumed them");
+  }
+  if (change.size_limit_bytes || change.expires_at_size_limit) {
+    const auto described = cluster.describe_topic(topic);
+    if (anywhere([&](const auto& old, const auto& now, const broker_name& broker) {
+          return expires_by_size(old, now, described, broker);
+        }))
+      lose(0, "can expire, because the topic is above that limit");
+  }
+  if (change.retention && anywhere([](const auto& old, const auto& now, const auto&) {
+        return retention_shown(old) != retention_shown(now);
+      }))
+    add_expiry(plan, cluster, {topic, where, 0, change.retention}, "will expire");
+}
+
+std::string missed_update_text(const topic_update& request) {
+  const auto text = "its topic " + request.topic.value + " is unchanged; ";
+  if (!request.where.broker.empty()) return text + "update it again when the broker is back";
+  return text + "it takes the change from the other brokers when it is back"
+         + (request.change.read_queues || request.change.write_queues
+              ? ", except that fewer queues need this command again"
+              : "");
+}
+
+change_result updated_result(const changed_topic& changed, const topic_by_broker& wanted) {
+  change_result outcome;
+  note_route(outcome, changed.routed);
+  text_table table{{"broker", "topic", "read queues", "write queues", "permission", "messages",
+                    "retention", "size limit", "deduplication"}};
+  for (const auto& [broker, config] : changed.brokers) {
+    const auto own = wanted.find(broker);
+    const bool is_waiting = own != wanted.end() && config.read_queues > own->second.read_queues;
+    outcome.brokers.push_back(
+      {broker.value, is_waiting ? change_state::partly_done : change_state::done});
+    outcome.json_lines.push_back(config_line(broker, config).str());
+    table.add({broker.value, config.topic.value, std::to_string(config.read_queues),
+               std::to_string(config.write_queues), permission_text(config.perm),
+               taken_messages(config), retention_shown(config), size_limit_shown(config),
+               window_shown(config)});
+  }
+  if (changed.is_complete) outcome.text = "updated\n" + table.render();
+  return outcome;
+}
+
+change_result apply_update(admin& cluster, const topic_update& request,
+                           const topic_by_broker& wanted, const removal_wait& wait) {
+  while (true) {
+    const auto changed =
+      cluster.update_topic(request.topic, request.change, request.where, request.unread);
+    if (!changed)
+      return after_failure(
+        cluster, wanted, changed.error(), [&](const broker_name& broker, const topic_config* now) {
+          return now != nullptr && values_of(*now) == values_of(wanted.at(broker));
+        });
+    const auto reason = changed->is_complete ? std::string{} : wait(changed->unread);
+    if (!changed->is_complete && reason.empty()) continue;
+    auto outcome = updated_result(*changed, wanted);
+    if (!reason.empty()) outcome.error = failure{errc::request_timeout, reason};
+    return outcome;
+  }
+}
+
+// -- delete --------------------------------------------------------------------------------------
+
+/// Delayed messages and undecided transactions are in no queue of their topic yet.
+void add_pending_loss(change_plan& plan, admin& cluster, const topic_name& topic,
+                      const topic_by_broker& present) {
+  constexpr std::int32_t transactions_max = 1'000;
+  const auto described = cluster.describe_topic(topic);
+  std::set<broker_name> brokers;
+  for (const auto& [broker, config] : present)
+    if (!described || !described->usage.contains(broker) || described->usage.at(broker).bytes < 0
+        || described->usage.at(broker).pending_bytes > 0)
+      brokers.insert(broker);
+  if (brokers.empty()) return;
+  auto pending = count_scheduled(cluster, topic, brokers);
+  for (const auto& undecided : {cluster.open_transactions(transactions_max),
+                                cluster.parked_transactions(transactions_max)}) {
+    pending.is_exact &= undecided && undecided->open == std::ssize(undecided->transactions);
+    if (!undecided) continue;
+    for (const auto& one : undecided->transactions)
+      pending.count += one.facts.queue.topic == topic && brokers.contains(one.broker) ? 1 : 0;
+  }
+  plan.losses.push_back(partial_loss(
+    "pending", "delayed or undecided transactional messages will be deleted", pending));
+}
+
+/// Also those that have consumed everything, so that a deletion names each group that it concerns.
+void add_lost_offsets(change_plan& plan, admin& cluster, const topic_removal& request) {
+  const auto all = cluster.groups(false);
+  if (!all || !request.where.broker.empty() || !request.where.cluster.empty()) return;
+  for (const auto& group : all->groups)
+    if (group.consumers && std::ranges::count(group.topics, request.topic, &topic_lag::topic) > 0)
+      plan.steps.push_back(
+        {"group " + group.group.value, "", "offsets in " + request.topic.value, "exists", ""});
+}
+
+change_result apply_deletion(admin& cluster, const topic_removal& request,
+                             const topic_by_broker& present) {
+  const auto deleted = cluster.delete_topic(request.topic, request.where);
+  if (!deleted)
+    return after_failure(
+      cluster, present, deleted.error(),
+      [](const broker_name&, const topic_config* now) { return now == nullptr; });
+  change_result outcome;
+  note_route(outcome, deleted->routed);
+  for (const auto& [broker, config] : deleted->brokers) {
+    outcome.brokers.push_back({broker.value});
+    outcome.json_lines.push_back(
+      json_line{}.text("brokerName", broker.value).text("topic", request.topic.value).str());
+    outcome.text.append("deleted ").append(request.topic.value);
+    outcome.text.append(" on ").append(broker.value).append("\n");
+  }
+  return outcome;
+}
+
+/// A broker may have left while the change was applied.
+void add_absent_now(change_result& outcome, admin& cluster, const topic_name& topic,
+                    const broker_choice& where, const std::vector<unreachable_broker>& planned,
+                    const std::string& consequence) {
+  const auto now = result_of([&] { return absent_with_topic(cluster, topic, where); });
+  add_absent(outcome, now ? *now : planned, consequence);
+}
+
+} // namespace
+
+planned_change plan_topic_creation(admin& cluster, const topic_creation& request) {
+  if (const auto named = check_name(request.topic); !named) refuse(named.error());
+  change_plan plan{.summary = "create topic " + request.topic.value};
+  const auto masters = questions_of(cluster).masters(request.where);
+  const auto absent = value_or_refuse(cluster.absent_masters(request.where));
+  refuse_mixed_windows(cluster, request.topic, request.settings, request.where);
+  // A compacted topic stays on its brokers, since its keys would change their queues.
+  const auto existing = value_or_refuse(cluster.topic_settings(request.topic));
+  const bool stays = std::ranges::any_of(
+    existing, [&](const auto& one) { return request.is_compacted || is_compacted(one.second); });
+  if (request.is_compacted && !stays && masters.size() + absent.size() > 1)
+    refuse(errc::invalid_parameter, "choose one broker for a compacted topic (--broker): on "
+                                    "several, its keys change their queues whenever one is away");
+  for (const auto& master : masters) {
+    const auto known = topic_at(cluster, master, request.topic);
+    if (!known)
+      plan.warnings.push_back("it is unknown whether the topic exists: " + known.message());
+    if (known && *known)
+      warn_of_existing(plan, master.name, **known, request);
+    else if (!stays)
+      add_creation(plan, master.name, request);
+  }
+  if (!stays) add_absent(plan, absent, "repeat this when it is back");
+  warn_of_retention(plan, request.settings);
+  return {std::move(plan), [&cluster, request] { return apply_creation(cluster, request); }};
+}
+
+planned_change plan_topic_update(admin& cluster, const topic_update& request,
+                                 const removal_wait& wait) {
+  change_plan plan{.summary = "update topic " + request.topic.value};
+  const auto before = topic_on_masters(cluster, request.topic, request.where);
+  if (before.empty()) refuse_absent_topic(cluster, request.topic);
+  refuse_mixed_windows(cluster, request.topic, request.change, request.where);
+  auto after = before;
+  for (auto& [broker, config] : after) {
+    request.change.apply_to(config);
+    if (request.unread == unread_policy::keep && config.read_queues < before.at(broker).read_queues
+        && config.write_queues > config.read_queues)
+      refuse(errc::invalid_parameter,
+             "topic " + request.topic.value + " would have " + std::to_string(config.write_queues)
+               + " write queues, but only " + std::to_string(config.read_queues)
+               + " read queues; lower the write queues, too");
+    add_topic_steps(plan, broker, before.at(broker), config);
+  }
+  add_update_losses(plan, cluster, request, before, after);
+  const auto absent = absent_with_topic(cluster, request.topic, request.where);
+  add_absent(plan, absent, missed_update_text(request));
+  warn_of_retention(plan, request.change);
+  return {std::move(plan), [&cluster, request, after, absent, wait] {
+            auto outcome = apply_update(cluster, request, after, wait);
+            add_absent_now(outcome, cluster, request.topic, request.where, absent,
+                           missed_update_text(request));
+            return outcome;
+          }};
+}
+
+planned_change plan_topic_deletion(admin& cluster, const topic_removal& request) {
+  const auto& [topic, where] = request;
+  change_plan plan{.summary = "delete topic " + topic.value};
+  const auto present = topic_on_masters(cluster, topic, where);
+  const auto absent = absent_with_topic(cluster, topic, where);
+  if (present.empty() && absent.empty()) refuse_absent_topic(cluster, topic);
+  for (const auto& [broker, config] : present)
+    plan.steps.push_back({"topic " + topic.value, broker.value, "", "exists", ""});
+  add_lost_offsets(plan, cluster, request);
+  plan.losses.push_back(unread_loss(cluster.unread({topic, where}), "will be deleted"));
+  plan.losses.push_back(stored_loss(cluster, {topic, where}, "will be deleted"));
+  add_pending_loss(plan, cluster, topic, present);
+  for (const auto& one : absent)
+    plan.losses.push_back({.kind = "unread",
+                           .text = "unread messages on broker " + one.broker.value
+                                   + " will be deleted when it is back"});
+  return {std::move(plan), [&cluster, request, present, absent] {
+            auto outcome = apply_deletion(cluster, request, present);
+            if (!outcome.error)
+              add_absent_now(outcome, cluster, request.topic, request.where, absent,
+                             "its topic " + request.topic.value
+                               + " is unchanged; it deletes the topic when it is back");
+            return outcome;
+          }};
+}
+
+std::string unread_by_group(const std::vector<unread_messages>& unread) {
+  std::map<std::string, std::int64_t> groups;
+  for (const auto& part : unread)
+    groups[part.group.value] += part.count;
+  std::string text;
+  for (const auto& [group, count] : groups)
+    text.append(text.empty() ? "" : ", ")
+      .append(grouped(count))
+      .append(" by ")
+      .append(group.empty() ? "no group yet" : group);
+  return text;
+}
+
+} // namespace cafmq
