@@ -56,6 +56,11 @@ std::string change_text(const local_group_update& request) {
   if (request.consume_orderly >= 0)
     settings +=
       request.consume_orderly > 0 ? " consumeMessageOrderly=true" : " consumeMessageOrderly=false";
+  if (request.backoff) {
+    nlohmann::json changed;
+    put_group_settings(changed, request.group, {.retries = *request.backoff});
+    settings += " groupRetryPolicy=" + changed["groupRetryPolicy"].dump();
+  }
   if (request.settings) {
     nlohmann::json now, usual;
     put_group_settings(now, request.group, *request.settings);
@@ -141,7 +146,8 @@ std::string change_text(const change_controllers& request) {
 }
 
 std::string change_text(const forget_reign& request) {
-  return "forget broker " + request.broker.value;
+  return "forget broker " + request.broker.value
+         + (request.address.empty() ? "" : " at " + request.address);
 }
 
 } // namespace cafmq
