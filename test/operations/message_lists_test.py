@@ -208,7 +208,8 @@ def test_a_search_continues_in_the_tier(cluster):
     node = start(cluster, **SHORT_RETENTION, fileReservedTime=0, tieredStoreFilePath=str(tier))
     cluster.run("topic create orders --queues 3")
     for first in range(0, 5_000, 250):  # over more uploads than one request searches
-        send(cluster, "orders", numbered(5_000, 1_000)[first:first + 250], "--batch 5 " + ("--key rare" if first in (0, 4_750) else "--key k"))
+        key = "rare" if first in (0, 4_750) else "k"
+        send(cluster, "orders", numbered(5_000, 1_000)[first:first + 250], f"--batch 5 --key {key}")
     wait_for(lambda: cluster.show()[0]["logMin"] >= 18 << 18, "the segments leave the disk", 60)
 
     found = cluster.ask("message find orders --key k --all")

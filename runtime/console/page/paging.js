@@ -27,7 +27,8 @@ function extent({messages, examined, next, reached, isCut, isNewestFirst, isInco
   if (!next) return [searched, isIncomplete ? 'End of what could be read.' : 'End of the list.'];
   if (!isCut) return [searched, 'There are more.'];
   const isTime = reached > 0 && reached <= Number.MAX_SAFE_INTEGER;
-  return [searched, 'The search stopped at its limit', isTime && [isNewestFirst ? ', back at ' : ', at ', at(reached)], '.'];
+  const place = isTime && [isNewestFirst ? ', back at ' : ', at ', at(reached)];
+  return [searched, 'The search stopped at its limit', place, '.'];
 }
 
 /// Says whether the list ends here. The field `after` of the address is the position of the page. `before`: a
@@ -38,8 +39,7 @@ export const pageLinks = (page, before) =>
     {class: 'pager', 'aria-label': 'More messages'},
     here().fields.after ? h('a', {href: linkHere({after: ''})}, '← First page') : before,
     h('span', null, extent(page)),
-    page.next &&
-      h('a', {href: linkHere({after: page.next})}, page.isNewestFirst ? 'Older →' : page.isCut ? 'Continue →' : 'Next →'),
+    page.next && h('a', {href: linkHere({after: page.next})}, page.isNewestFirst ? 'Older →' : 'Next →'),
   );
 
 /// A search that the node refuses is shown below its form, where it can be corrected.

@@ -91,8 +91,10 @@ export const timersPage = {
   draw: (found, fields) => [
     heading(
       'Timers',
-      !found.problem &&
-        `${found.isIncomplete ? 'At least ' : ''}${counted(found.total, 'message is', 'messages are')} scheduled for delivery`,
+      !found.problem && [
+        found.isIncomplete && 'At least ',
+        `${counted(found.total, 'message is', 'messages are')} scheduled for delivery`,
+      ],
       Boolean(fields.topic && fields.key) &&
         found.messages.some(({canBeRecalled}) => canBeRecalled) &&
         change('Recall by key', () => recallByKey(fields)),
