@@ -75,7 +75,8 @@ std::string users_in(const broker_info& broker, const caf::expected<users_exchan
 
 /// Gives the users of a learner to each broker of its cluster, so that a revocation holds at once.
 /// False: its master's users are unchanged.
-bool merge_users_of(const cluster_questions& cluster, const site_replica& learner, replay_mode mode) {
+bool merge_users_of(const cluster_questions& cluster, const site_replica& learner,
+                    replay_mode mode) {
   const auto master = cluster.masters({.broker = learner.broker.value}).front();
   const auto exchange = [&](const std::string& digest, const std::string& table) {
     return exchange_users{master.cluster.value, digest, table};
@@ -112,7 +113,8 @@ void restore_users(const cluster_questions& cluster, reconciliation& report, rep
   for (const auto& one : merged(listings)) {
     if (one.site.empty() || !is_running(one) || one.store_problem.empty()) continue;
     try {
-      if (merge_users_of(cluster, one, mode)) restored.insert("the changes of users in site " + one.site);
+      if (merge_users_of(cluster, one, mode))
+        restored.insert("the changes of users in site " + one.site);
     } catch (const refused& end) {
       report.skipped.push_back("any changes of users at " + one.address + ": " + end.why.sentence);
     }
@@ -202,7 +204,8 @@ private:
 
   void set_topic(const topic_config& wanted) {
     topics_[wanted.topic] =
-      is_preview_ ? wanted : cluster_.ask_broker<topic_changed>(master_, update_topic{wanted}).config;
+      is_preview_ ? wanted
+                  : cluster_.ask_broker<topic_changed>(master_, update_topic{wanted}).config;
     report_.restored.push_back("topic " + wanted.topic.value);
   }
 
@@ -235,12 +238,13 @@ private:
     if (there.revision > 0 || behavior(there) != behavior(usual) || !own.consume_enable
         || own.attributes.contains(lane_parent_attribute))
       return report_.skipped.push_back("the settings of group " + group.value);
-    if (!is_preview_) cluster_.ask_broker<group_updated>(
-      master_, update_group{group,
-                            own.retry_times_max,
-                            1,
-                            own.consume_orderly ? 1 : 0,
-                            {own.attributes.begin(), own.attributes.end()}});
+    if (!is_preview_)
+      cluster_.ask_broker<group_updated>(
+        master_, update_group{group,
+                              own.retry_times_max,
+                              1,
+                              own.consume_orderly ? 1 : 0,
+                              {own.attributes.begin(), own.attributes.end()}});
     report_.restored.push_back("group " + group.value);
   }
 
@@ -461,10 +465,11 @@ result<reconciliation> reconcile(const client& through, store_directory& store,
   return reconciling::run_replay(through, store, broker, on_sent, reconciling::replay_mode::write);
 }
 
-result<reconciliation> preview_reconciliation(const client& through, store_directory& store,
-                                              const broker_name& broker,
-                                              const std::function<void(const record_view&)>& on_sent) {
-  return reconciling::run_replay(through, store, broker, on_sent, reconciling::replay_mode::preview);
+result<reconciliation>
+preview_reconciliation(const client& through, store_directory& store, const broker_name& broker,
+                       const std::function<void(const record_view&)>& on_sent) {
+  return reconciling::run_replay(through, store, broker, on_sent,
+                                 reconciling::replay_mode::preview);
 }
 
 } // namespace cafmq

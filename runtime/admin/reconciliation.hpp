@@ -39,8 +39,8 @@ result<reconciliation> reconcile(const client& through, store_directory& store,
 
 /// What `reconcile` would do now; it changes nothing. A recall counts even if its timer has fired,
 /// and the master may still refuse a message.
-result<reconciliation> preview_reconciliation(const client& through, store_directory& store,
-                                              const broker_name& broker,
-                                              const std::function<void(const record_view&)>& on_sent);
+result<reconciliation>
+preview_reconciliation(const client& through, store_directory& store, const broker_name& broker,
+                       const std::function<void(const record_view&)>& on_sent);
 
 } // namespace cafmq

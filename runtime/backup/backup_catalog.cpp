@@ -232,7 +232,8 @@ caf::expected<std::vector<std::string>> verify_backup(object_location& location,
 }
 
 caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
-                                            const std::string& newest, const std::vector<std::string>* removable) {
+                                            const std::string& newest,
+                                            const std::vector<std::string>* removable) {
   assert(keep > 0);
   if (auto begun = location.begin_writing(); !begun) return begun.error();
   const auto token = write_token::take(location);

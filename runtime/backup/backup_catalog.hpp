@@ -70,6 +70,6 @@ struct pruned_backups {
 /// those backups are removed. Pre: `keep` > 0.
 caf::expected<pruned_backups> prune_backups(object_location& location, std::int64_t keep,
                                             const std::string& newest = {},
- const std::vector<std::string>* removable = nullptr);
+                                            const std::vector<std::string>* removable = nullptr);
 
 } // namespace cafmq::backup

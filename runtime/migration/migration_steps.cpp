@@ -216,8 +216,9 @@ void copy_user(live_cluster& cluster, const master& source, const master& target
       return report("warning", name,
                     "is not copied, because broker " + source.name.value
                       + " does not show its password; create it on broker " + target.name.value);
-    if (mode == copy_mode::write) calls.ask(target.address, {request_code::create_user, query.fields, user.dump()},
-              "create user " + name);
+    if (mode == copy_mode::write)
+      calls.ask(target.address, {request_code::create_user, query.fields, user.dump()},
+                "create user " + name);
     report("user", name, "copied to " + target.name.value);
   }
   const remote::call policies{request_code::get_acl, {{"subject", "User:" + name}}};
@@ -229,9 +230,12 @@ void copy_user(live_cluster& cluster, const master& source, const master& target
   const auto action = "show the policies of user " + name;
   const auto wanted = calls.ask_json(source.address, policies, action);
   const bool is_there = !is_new || mode == copy_mode::write;
-  if (!has_entries(wanted) || (is_there && has_entries(calls.ask_json(target.address, policies, action)))) return;
-  if (mode == copy_mode::write) calls.ask(target.address, {request_code::create_acl, policies.fields, wanted.dump()},
-            "set the policies of user " + name);
+  if (!has_entries(wanted)
+      || (is_there && has_entries(calls.ask_json(target.address, policies, action))))
+    return;
+  if (mode == copy_mode::write)
+    calls.ask(target.address, {request_code::create_acl, policies.fields, wanted.dump()},
+              "set the policies of user " + name);
   report("user", name, "policies copied to " + target.name.value);
 }
 
@@ -248,7 +252,8 @@ void copy_request_modes(live_cluster& cluster, const master& source, const maste
 
 } // namespace
 
-void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode) {
+void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report,
+                copy_mode mode) {
   for (const auto& source : state.sources)
     for (const auto& user : users_of(cluster, source))
       for (const auto& target : state.targets)
@@ -256,7 +261,8 @@ void copy_users(live_cluster& cluster, const cluster_state& state, const change_
 }
 
 /// A target may have made a group by itself, with default settings, so existing ones are updated.
-void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode) {
+void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report,
+                 copy_mode mode) {
   auto& calls = cluster.calls();
   const auto groups_of = [&](const master& broker) {
     return member(calls.ask_json(broker.address, {request_code::get_all_groups}, "list its groups"),
@@ -282,8 +288,9 @@ void copy_groups(live_cluster& cluster, const cluster_state& state, const change
       for (const auto& attribute : member(settings, "attributes").items())
         changes["+" + attribute.key()] = attribute.value();
       settings["attributes"] = changes;
-      if (mode == copy_mode::write) calls.ask(target.address, {request_code::update_group, {}, settings.dump()},
-                "set group " + item.key());
+      if (mode == copy_mode::write)
+        calls.ask(target.address, {request_code::update_group, {}, settings.dump()},
+                  "set group " + item.key());
       report("group", item.key(), "copied to " + target.name.value);
     }
     for (const auto& source : state.sources)

@@ -20,10 +20,12 @@ enum class copy_mode : std::uint8_t {
 // These block, and throw migration_failed. Each can be repeated after a failure at any point.
 
 /// Creates the users that a target lacks, with their policies. Existing users keep theirs.
-void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode = copy_mode::write);
+void copy_users(live_cluster& cluster, const cluster_state& state, const change_listener& report,
+                copy_mode mode = copy_mode::write);
 
 /// Gives the targets the settings of all groups, and their request modes.
-void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report, copy_mode mode = copy_mode::write);
+void copy_groups(live_cluster& cluster, const cluster_state& state, const change_listener& report,
+                 copy_mode mode = copy_mode::write);
 
 void carry_out(live_cluster& cluster, const cluster_state& whole, const step& what,
                const change_listener& report);

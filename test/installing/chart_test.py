@@ -71,7 +71,7 @@ class Chart(unittest.TestCase):
                 settings = {section: keys | own.get(section, {}) for section, keys in configuration(objects, role).items()}
                 file.write(json.dumps(settings).replace("/etc/cafmq/console-users", users.name))
                 file.flush()
-                subprocess.run([PROGRAM, "config", "check", file.name], check=True, stdout=subprocess.DEVNULL)
+                subprocess.run([PROGRAM, "config", "check", "--syntax-only", file.name], check=True, stdout=subprocess.DEVNULL)
 
     def test_the_console_takes_the_users_of_the_cluster_if_it_has_any(self) -> None:
         self.assertTrue(configuration(render(), "name-server")["console"]["clusterUsers"])

@@ -110,10 +110,49 @@ def test_a_present_machine_takes_over(folder):
     assert folder.node(A, "name-server")["controller"]["controllerPeers"] == [f"{one}:9878" for one in (A, B, C)]
 
 
-def test_a_mistyped_host_can_be_undone(folder):
+def files_in(path):
+    return {one: one.is_file() and one.read_bytes() for one in path.rglob("*")}
+
+
+@pytest.mark.parametrize("typo", [[A, B, D], [A, B, "mq.invalid"], ["mq.invalid", B, C], [A, B, C, "mq.invalid"]])
+def test_a_corrected_typo_leaves_no_trace(folder, typo):
+    folder.init(overrides={f"{C}/*": hours(3)})
+    before = files_in(folder.path)
+    folder.init("--hosts", ",".join(typo))
+    said = folder.init("--hosts", f"{A},{B},{C}")
+    assert ("controller replace" in said) == ("Only if you have installed" in said) == (D in typo)
+    after = files_in(folder.path)
+    assert json.loads(after.pop(folder.file)) == json.loads(before.pop(folder.file))
+    assert after == before
+
+
+def test_a_typo_in_the_first_command(tmp_path):
+    run(PROGRAM, "cluster", "init", tmp_path, "--hosts", f"{A},{B},mq.invalid")
+    assert "controller replace" not in run(PROGRAM, "cluster", "init", tmp_path, "--hosts", f"{A},{B},{C}").stdout
+    controller = json.loads((tmp_path / C / "name-server.json").read_text())["controller"]
+    assert (controller["controllerId"], controller["controllerPeers"]) == (3, [f"{one}:9878" for one in (A, B, C)])
+    assert not controller.get("controllerJoin")
+    assert [path for path, text in files_in(tmp_path).items() if "invalid" in path.name or b"mq.invalid" in (text or b"")] == []
+
+
+def test_a_typo_in_a_replacement(folder):
+    folder.init(hosts=[A, B, "mq.invalid"])
+    assert f"controller replace {C}:9878 {D}:9878" in folder.init(hosts=[A, B, D])
+    assert folder.node(D, "name-server")["controller"]["controllerId"] == 4
+
+
+def test_a_host_returns_after_further_replacements(folder):
+    folder.init(hosts=[A, B, D])
+    folder.init(hosts=["192.0.2.5", B, D])
+    assert f"controller replace {D}:9878 {C}:9878" in folder.init(hosts=["192.0.2.5", B, C])
+    assert folder.node(C, "name-server")["controller"]["controllerId"] == 6
+
+
+def test_a_mistaken_removal_can_be_undone(folder):
+    folder.init(hosts=[A, B, C, D])
     before = folder.nodes()
     folder.init(hosts=[A, B, D])
-    [advice] = [line for line in folder.init(hosts=[A, B, C]).splitlines() if line.startswith("  mv ")]
+    [advice] = [line for line in folder.init(hosts=[A, B, C, D]).splitlines() if line.startswith("  mv ")]
     run(*advice.split())
     assert "controller replace" not in folder.init()
     assert folder.nodes() == before

@@ -118,7 +118,11 @@ def test_a_forced_election_and_its_resend(nodes):
     assert nodes.replicas("broker-a") == (slave, master)
 
     store = nodes.folder / f"broker-a-{3 - successor}"
+    planned, = nodes.ask("store truncated", store, "--resend", "--dry-run")
+    assert "fresh" not in nodes.cafmq("topic list")
     resent, = nodes.ask("store truncated", store, "--resend")
+    assert planned == {key: value for key, value in resent.items() if key != "result"}
+    assert sum(int(step["after"]) for step in planned["plan"]["steps"] if step["field"] == "resent messages") == resent["sent"]
     assert (resent["sent"], resent["refused"], resent["restored"]) == (3, 0, ["topic fresh", "group billing"])
     for one, line in zip(ids, ("message find fresh --begin 0", "message scheduled orders", "transaction list"), strict=True):
         assert one in nodes.cafmq(line, "--json"), line

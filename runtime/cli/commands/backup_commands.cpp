@@ -142,7 +142,11 @@ void print_fault(const backup_options& options, const std::string& text) {
 std::vector<std::string> corruption_warnings(const backup::named_backup& one) {
   std::vector<std::string> all;
   for (const auto& path : one.index.corrupt_files())
-    all.push_back(std::string{"backup "}.append(one.name).append(" has a corrupt record in ").append(path).append(", as its store had; another backup may have that message"));
+    all.push_back(std::string{"backup "}
+                    .append(one.name)
+                    .append(" has a corrupt record in ")
+                    .append(path)
+                    .append(", as its store had; another backup may have that message"));
   return all;
 }
 
@@ -200,8 +204,8 @@ change_result apply_backup(const backup_options& options, const broker_config& b
       pruned = *removed;
     else
       outcome = interrupted_change(
-        {errc::io_error, backup_text(made.backup) + " is complete, but pruning failed: "
-                           + sentence(removed.error())});
+        {errc::io_error, backup_text(made.backup)
+                           + " is complete, but pruning failed: " + sentence(removed.error())});
   }
   outcome.json_lines = {backup_line("summary", made.backup)
                           .number("copiedBytes", made.copied_bytes)
@@ -301,12 +305,11 @@ change_result apply_restore(const backup_options& options, backup::object_locati
     if (check_restore_finished(file_directory{root})) return interrupted_change(std::move(why));
     return {.error = std::move(why)};
   }
-  return {
-    .text = backup_text(one) + " is restored to " + root + "\nit lacks what was stored after "
-            + readable_time(one.index.begun) + "; all retentions count from now"
-            + "\nthe broker's first start rebuilds the consume queues and the key index\n",
-    .json_lines = {
-      backup_line("summary", one).number("copiedBytes", *fetched).text("store", root).str()}};
+  return {.text = backup_text(one) + " is restored to " + root + "\nit lacks what was stored after "
+                  + readable_time(one.index.begun) + "; all retentions count from now"
+                  + "\nthe broker's first start rebuilds the consume queues and the key index\n",
+          .json_lines = {
+            backup_line("summary", one).number("copiedBytes", *fetched).text("store", root).str()}};
 }
 
 planned_change plan_restore(const backup_options& options) {

@@ -48,27 +48,36 @@ bool add_topic_steps(change_plan& plan, const migration::cluster_state& state) {
     const auto subject = "topic " + topic.value;
     const auto wanted = migration::final_config(state, topic);
     const bool has_keys = migration::is_compacted(state, topic);
-    const auto narrowed = has_keys ? migration::with_target_of(state, topic) : migration::cluster_state{};
+    const auto narrowed =
+      has_keys ? migration::with_target_of(state, topic) : migration::cluster_state{};
     std::string from, to;
     for (const auto& target : (has_keys ? narrowed : state).targets) {
       to.append(to.empty() ? "" : ", ").append(target.name.value);
       if (target.topics.contains(topic)) continue;
-      plan.steps.push_back({.subject = subject, .broker = target.name.value,
+      plan.steps.push_back({.subject = subject,
+                            .broker = target.name.value,
                             .after = std::to_string(wanted.write_queues) + " queues"});
       moves_writes = true;
     }
     for (const auto& source : state.sources) {
-      if (const auto own = source.topics.find(topic); own != source.topics.end() && own->second.writable())
+      if (const auto own = source.topics.find(topic);
+          own != source.topics.end() && own->second.writable())
         from.append(from.empty() ? "" : ", ").append(source.name.value);
       if (migration::has_uncopied_keys(source, topic))
-        plan.steps.push_back({.subject = subject, .broker = source.name.value, .field = "keys", .after = "copied"});
+        plan.steps.push_back(
+          {.subject = subject, .broker = source.name.value, .field = "keys", .after = "copied"});
     }
     const bool is_ordered = state.ordered.contains(topic);
     if (!from.empty())
-      plan.steps.push_back({.subject = subject, .field = "producers", .before = from, .after = to,
-                            .effect = is_ordered ? "consumers wait until the old queues are empty" : ""});
+      plan.steps.push_back(
+        {.subject = subject,
+         .field = "producers",
+         .before = from,
+         .after = to,
+         .effect = is_ordered ? "consumers wait until the old queues are empty" : ""});
     else if (held.contains(topic))
-      plan.steps.push_back({.subject = subject, .field = "consumers", .before = "held", .after = to});
+      plan.steps.push_back(
+        {.subject = subject, .field = "consumers", .before = "held", .after = to});
     moves_writes = moves_writes || !from.empty();
   }
   return moves_writes;
@@ -78,9 +87,11 @@ bool add_topic_steps(change_plan& plan, const migration::cluster_state& state) {
 void add_abandoned(change_plan& plan, const migration::cluster_state& state,
                    const migration::migration_options& options) {
   for (const auto& group : options.ignored_groups)
-    plan.warnings.push_back(std::string{"what group "}.append(group).append(" has not consumed stays on the old brokers"));
+    plan.warnings.push_back(std::string{"what group "}.append(group).append(
+      " has not consumed stays on the old brokers"));
   if (!state.drops_unread) return;
-  plan_loss unread{.kind = "unread", .text = "unread messages will be left on the old brokers", .count = 0};
+  plan_loss unread{
+    .kind = "unread", .text = "unread messages will be left on the old brokers", .count = 0};
   std::map<topic_name, std::int64_t> by_topic;
   std::set<std::string> readers;
   for (const auto& source : state.sources) {
@@ -90,7 +101,10 @@ void add_abandoned(change_plan& plan, const migration::cluster_state& state,
   }
   for (const auto& [topic, count] : by_topic) {
     unread.count = unread.count.value_or(0) + count;
-    unread.detail.append(unread.detail.empty() ? "" : ", ").append(std::to_string(count)).append(" of topic ").append(topic.value);
+    unread.detail.append(unread.detail.empty() ? "" : ", ")
+      .append(std::to_string(count))
+      .append(" of topic ")
+      .append(topic.value);
   }
   plan.losses.push_back(std::move(unread));
   for (const auto& who : readers)
@@ -152,7 +166,8 @@ public:
                                 + kind_of_side(false),
                      .json_lines = {json_line{}.text("kind", "plan").str()}};
     const bool moves_writes = add_topic_steps(made, state_);
-    const auto add = [&](const std::string& kind, const std::string& name, const std::string& text) {
+    const auto add = [&](const std::string& kind, const std::string& name,
+                         const std::string& text) {
       if (kind != "warning") made.steps.push_back({.subject = kind + " " + name, .after = text});
     };
     if (moves_writes) {
@@ -329,7 +344,8 @@ private:
   std::set<broker_name> stoppable_;
 };
 
-exit_code run_migration(const live_migration_options& options, const plan_flags& flags, bool waits) {
+exit_code run_migration(const live_migration_options& options, const plan_flags& flags,
+                        bool waits) {
   bool is_unfinished = false;
   const auto code = run_file_change(flags, options.client.json, [&] {
     const auto moving = std::make_shared<rolling_migration>(options);

@@ -150,7 +150,8 @@ struct repair_report {
 
 caf::expected<repair_report> run_repair(const std::string& directory, mending_mode mode) {
   std::vector<std::string> lines;
-  auto summary = mend_store(directory, mode, [&](const std::string& text) { lines.push_back(text); });
+  auto summary =
+    mend_store(directory, mode, [&](const std::string& text) { lines.push_back(text); });
   if (!summary) return summary.error();
   return repair_report{std::move(*summary), std::move(lines)};
 }
@@ -237,12 +238,13 @@ void add_store_commands(CLI::App& app, action& chosen) {
       "bornTimestamp, storeTimestamp, bornHost, offsetMsgId, reconsumeTimes, "
       "preparedTransactionOffset, bodyLength, bodySha256, properties.",
       dump);
-  auto* repairing = add("repair", "Repair a corrupt commit log",
-      "The corrupt bytes are first copied to the directory `damaged` in the store. Lost messages "
-      "keep their offsets, and consumers are notified of them. The command can be repeated.\n"
-      "--json prints lines of kind place (text), and finally summary: dryRun, restored, lost, "
-      "lostBytes, copies.",
-      repair);
+  auto* repairing =
+    add("repair", "Repair a corrupt commit log",
+        "The corrupt bytes are first copied to the directory `damaged` in the store. Lost messages "
+        "keep their offsets, and consumers are notified of them. The command can be repeated.\n"
+        "--json prints lines of kind place (text), and finally summary: dryRun, restored, lost, "
+        "lostBytes, copies.",
+        repair);
   add_plan_flags(*repairing, options->flags);
   add_rebuild_command(*store, chosen);
   add_truncated_command(*store, chosen);

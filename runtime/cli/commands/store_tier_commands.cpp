@@ -130,9 +130,8 @@ change_result apply_rebuild(const saved_catalog& saved, const std::string& path,
                             const store_config& config) {
   file_directory directory{path};
   if (const auto made = rebuild_store(directory, config, saved, system_wall_clock()()); !made)
-    return interrupted_change(
-      {errc::io_error,
-       printable_line(sentence(made.error())) + "; empty " + path + " before you try again"});
+    return interrupted_change({errc::io_error, printable_line(sentence(made.error())) + "; empty "
+                                                 + path + " before you try again"});
   return {.text = catalogs_text({saved}) + path
                   + " is rebuilt. It lacks users, and the messages that were not uploaded: the "
                     "newest, pending and compacted ones\n",

@@ -71,8 +71,8 @@ change_result apply_resend(const truncated_options& options, const client& clust
   const auto done =
     reconcile(cluster, store, {options.broker}, [&](const auto&) { progress.update(++count); });
   if (!done)
-    return interrupted_change({errc::io_error, "stopped after " + grouped(count) + " messages: "
-                                                 + done.message()
+    return interrupted_change({errc::io_error, "stopped after " + grouped(count)
+                                                 + " messages: " + done.message()
                                                  + ". The command can be repeated"});
   auto outcome = done->refused.empty()
                    ? change_result{}
@@ -81,7 +81,8 @@ change_result apply_resend(const truncated_options& options, const client& clust
                                          "command, or give the refused records up by deleting "
                                            + options.directory + "/truncated"});
   for (const auto& [subject, one] : done->refused)
-    outcome.notes.push_back(grouped(one.count).append(" refused for ").append(subject).append(": ").append(one.reason));
+    outcome.notes.push_back(
+      grouped(one.count).append(" refused for ").append(subject).append(": ").append(one.reason));
   outcome.text = reconciliation_text(*done);
   outcome.json_lines = {reconciliation_line(*done)};
   return outcome;
@@ -111,8 +112,11 @@ change_plan plan_resend(const truncated_options& options, const client& cluster,
                           .field = "recalls",
                           .after = std::to_string(seen->recalled)});
   for (const auto& [subject, one] : seen->refused)
-    plan.warnings.push_back(
-      grouped(one.count).append(" will be refused for ").append(subject).append(": ").append(one.reason));
+    plan.warnings.push_back(grouped(one.count)
+                              .append(" will be refused for ")
+                              .append(subject)
+                              .append(": ")
+                              .append(one.reason));
   if (!seen->refused.empty()) return plan; // the files are kept
   for (const auto& path : seen->paths)
     plan.steps.push_back({.subject = "file " + path, .before = "set aside"});

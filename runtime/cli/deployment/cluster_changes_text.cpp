@@ -53,7 +53,9 @@ void note_overridden(const cluster_file& file, const site_layouts& sites, std::o
 }
 
 std::string shown_setting(const std::string& key, const file_setting& value) {
-  return !value.is_set() ? "not set" : is_secret_key(key.substr(key.find('.') + 1)) ? "***" : value.json;
+  return !value.is_set()                                ? "not set"
+         : is_secret_key(key.substr(key.find('.') + 1)) ? "***"
+                                                        : value.json;
 }
 
 void add_changed_controllers(change_plan& plan, const cluster_layout& before,
@@ -93,7 +95,8 @@ void add_changed_layout(change_plan& plan, const site_layouts& before, const sit
   for (const auto& id : former) {
     if (std::ranges::count(wanted, id) > 0) continue;
     plan.steps.push_back({.subject = "node " + id.text(), .after = "removed"});
-    if (id.node != name_server_node) replicas.append(replicas.empty() ? "" : ", ").append(id.text());
+    if (id.node != name_server_node)
+      replicas.append(replicas.empty() ? "" : ", ").append(id.text());
   }
   add_changed_controllers(plan, before.first, after.first);
   add_changed_controllers(plan, before.second, after.second);

@@ -457,7 +457,8 @@ void add_cluster_init_command(CLI::App& cluster, action& chosen) {
   init->callback([&chosen, options] {
     chosen = [options] {
       try {
-        return run_file_change(options->flags, options->json, [&] { return plan_cluster(*options); });
+        return run_file_change(options->flags, options->json,
+                               [&] { return plan_cluster(*options); });
       } catch (const fs::filesystem_error& problem) {
         throw command_failed(exit_code::failed,
                              problem.path1().string() + ": " + problem.code().message());

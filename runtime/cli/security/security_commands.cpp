@@ -237,7 +237,12 @@ void add_security_commands(CLI::App& app, action& chosen) {
     *security, "init",
     "Create an authority, certificates and an admin password, and write the settings", *options);
   add_init_options(*init, *options);
-  init->callback([&chosen, options] { chosen = [options] { return run_file_change(options->flags, options->json, [&] { return plan_security(*options); }); }; });
+  init->callback([&chosen, options] {
+    chosen = [options] {
+      return run_file_change(options->flags, options->json,
+                             [&] { return plan_security(*options); });
+    };
+  });
 
   const auto add_step = [&](const char* name, const char* about, void (security_folder::*step)(),
                             const char* advice, const change_plan& plan) {
@@ -245,30 +250,41 @@ void add_security_commands(CLI::App& app, action& chosen) {
     const change_planner planner = [=] {
       auto folder = options->open();
       (folder.*step)();
-      const auto is_same = [](const auto& one) { return std::string_view{one.result} == "unchanged"; };
-      return plan_written(*options, std::ranges::all_of(folder.written(), is_same) ? change_plan{plan.summary} : plan, folder, advice);
+      const auto is_same = [](const auto& one) {
+        return std::string_view{one.result} == "unchanged";
+      };
+      return plan_written(
+        *options, std::ranges::all_of(folder.written(), is_same) ? change_plan{plan.summary} : plan,
+        folder, advice);
     };
     command->callback([&chosen, options, planner] {
       chosen = [=] { return run_file_change(options->flags, options->json, planner); };
     });
     return command;
   };
-  add_days(*add_step("renew", "Issue new keys and certificates for all nodes and the operator",
-                     &security_folder::renew,
-                     "Copy these files to their nodes, which load them without a restart.", {.summary = "replace the keys and certificates of all nodes and the operator"}),
-           *options);
-  add_step("add-authority", "Begin to replace the authority: trust a new one beside it",
-           &security_folder::add_authority,
-           "Give authority.pem to all nodes, operators and applications. Then run cafmq security "
-           "renew.", {.summary = "add a new authority",
-           .warnings = {"the key of the present authority will be replaced, so it can issue no more certificates"},
-           .is_dangerous = true});
+  add_days(
+    *add_step("renew", "Issue new keys and certificates for all nodes and the operator",
+              &security_folder::renew,
+              "Copy these files to their nodes, which load them without a restart.",
+              {.summary = "replace the keys and certificates of all nodes and the operator"}),
+    *options);
+  add_step(
+    "add-authority", "Begin to replace the authority: trust a new one beside it",
+    &security_folder::add_authority,
+    "Give authority.pem to all nodes, operators and applications. Then run cafmq security "
+    "renew.",
+    {.summary = "add a new authority",
+     .warnings =
+       {"the key of the present authority will be replaced, so it can issue no more certificates"},
+     .is_dangerous = true});
   add_step("drop-authority", "Finish replacing the authority: stop trusting the old one",
            &security_folder::drop_old_authority,
            "Give authority.pem to all nodes, operators and applications. Established connections "
-           "stay open until their node restarts.", {.summary = "stop trusting the old authority",
-           .warnings = {"nodes with the new authority.pem refuse all certificates of the old authority; each node and operator must already have its renewed one"},
-           .is_dangerous = true});
+           "stay open until their node restarts.",
+           {.summary = "stop trusting the old authority",
+            .warnings = {"nodes with the new authority.pem refuse all certificates of the old "
+                         "authority; each node and operator must already have its renewed one"},
+            .is_dangerous = true});
 }
 
 } // namespace cafmq::program
