@@ -59,19 +59,19 @@ json_line all_scheduled_line(page_ground& ground, const page_request& request,
 
 std::string find_scheduled(page_ground& ground, const page_request& request) {
   const auto now = system_wall_clock()();
-  auto query =
-    administration::list_of_scheduled({.topic = {request.field_or("topic", "")},
-                                       .key = request.field_or("key", ""),
-                                       .due_from = time_in(request, "begin", 0),
-                                       .due_until = time_in(request, "end", INT64_MAX),
-                                       .with_retries = request.field_or("retries", "") == "true"});
+  const bool with_retries = request.field_or("retries", "") == "true";
+  auto query = administration::list_of_scheduled({.topic = {request.field_or("topic", "")},
+                                                  .key = request.field_or("key", ""),
+                                                  .due_from = time_in(request, "begin", 0),
+                                                  .due_until = time_in(request, "end", INT64_MAX),
+                                                  .with_retries = with_retries});
   auto line = request.field_or("all", "") == "true"
                 ? all_scheduled_line(ground, request, std::move(query))
                 : next_due_line(ground, request, std::move(query));
   std::int64_t total = 0;
   for (const auto& one : ground.watch.latest()->cluster.report.brokers)
     if (one.status && one.status->replication.duty == broker_duty::leading)
-      total += one.status->delayed;
+      total += one.status->scheduled + (with_retries ? one.status->scheduled_retries : 0);
   return line.number("at", now).number("total", total).str();
 }
 

@@ -17,6 +17,7 @@
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
+#include "runtime/format/time_zone.hpp"
 
 namespace cafmq::program {
 
@@ -101,6 +102,8 @@ void print_stored(const message_options& options, const received_message& messag
 
 wall_time_ms time_or(const std::string& text, wall_time_ms otherwise, const char* option) {
   if (text.empty()) return otherwise;
+  if (const auto problem = time_zone_problem(text); !problem.empty())
+    throw command_failed(exit_code::wrong_use, std::string{option} + ": " + problem);
   if (const auto time = parse_time(text)) return *time;
   throw command_failed(
     exit_code::wrong_use,
