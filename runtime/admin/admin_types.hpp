@@ -241,8 +241,11 @@ struct group_move {
 /// Messages that a group has given up.
 struct dead_letter_count {
   group_name group;
-  std::int64_t waiting = 0; ///< were not sent again yet
+  std::int64_t waiting = 0; ///< neither resent nor discarded
   std::int64_t all = 0;     ///< that are still there
+  std::int64_t discarded = 0;
+
+  std::int64_t resent() const { return all - waiting - discarded; }
 };
 
 struct dead_letter_overview {
@@ -255,7 +258,7 @@ struct waiting_transaction {
   broker_name broker;
   open_transaction facts;
   bool is_parked = false;     ///< nobody knew how its transaction had ended
-  received_message message{}; ///< not in lists of open ones
+  received_message message{}; ///< `admin::open_transactions` leaves it out
 };
 struct transaction_overview {
   std::int64_t open = 0; ///< also those that are not listed
@@ -263,21 +266,39 @@ struct transaction_overview {
   std::vector<unreachable_broker> unreachable;
 };
 
+/// Whether a message has reached its topic.
+enum class send_state : std::uint8_t {
+  stored, ///< at once, or when it was due
+  scheduled,
+  recalled,
+  open,   ///< its transaction waits for a decision
+  parked, ///< likewise, and no producer is asked any more
+  committed,
+  rolled_back,
+  unknown,
+};
+
 /// How far a group is with a message.
 enum class message_state : std::uint8_t {
-  waits, ///< it has not come yet, or is being consumed
+  waits, ///< no consumer has got it yet
   consumed,
-  comes_again, ///< it has failed
-  given_up,    ///< it is among the dead letters
+  comes_again, ///< it has failed, and is retried
+  given_up,    ///< it is a dead letter that waits for an operator
   filtered,    ///< the group's subscription excludes it
   other_lane,  ///< the group's parent, or one of its lanes, has it
   passed,      ///< the group has passed it; whether a lane or its parent got it is unknown
-  skipped,     ///< the group began behind it, or was reset past it
+  skipped,     ///< the group began behind it or was reset past it, or its dead letter is discarded
+  in_flight,   ///< a consumer has it, and has not reported the outcome
+  resent,      ///< an operator has resent or redelivered it
+  unknown,
 };
 struct message_mark {
   group_name group;
   message_state state = message_state::waits;
   std::int32_t failures = 0;
+  wall_time_ms due = 0; ///< of its next delivery; 0: none is planned
+  std::string detail{}; ///< such as why it is unknown
+  bool is_discarded = false;
 };
 
 /// What a client has written down (`enableTrace`).
@@ -296,11 +317,19 @@ struct repeated_send {
 };
 
 struct message_life {
+  /// In its own topic if it is there. Else as it waits, or as a retry or dead letter.
   received_message message;
   std::vector<message_mark> groups;     ///< that have to do with its topic
   std::vector<traced_moment> trace;     ///< by time; empty when no client traces
   std::vector<repeated_send> repeats{}; ///< by time
   bool has_more_repeats = false;        ///< than a broker returns for one query
+  topic_name topic{};                   ///< to which it was sent; never a system topic
+  send_state state = send_state::stored;
+  std::string detail{}; ///< why the state is unknown
+  wall_time_ms due = 0; ///< of a scheduled or recalled one
+  bool can_be_recalled = false;
+  std::optional<open_transaction> transaction{}; ///< while it is open or parked
+  std::vector<unreachable_broker> unreachable{}; ///< these may know more
 };
 
 /// A controller, and what it says or why it says nothing.

@@ -1,131 +1,103 @@
 #include "runtime/admin/dead_letter_questions.hpp"
 
 #include <algorithm>
-#include <functional>
-#include <iterator>
-#include <map>
-#include <memory>
 
-#include "actors/rules/name_rules.hpp"
-#include "messages/admin/topic_stats.hpp"
-#include "messages/codec/properties.hpp"
-#include "messages/codec/record.hpp"
-#include "messages/consuming.hpp"
-#include "messages/groups.hpp"
-#include "messages/send_receipt.hpp"
-#include "runtime/admin/group_questions.hpp"
-#include "runtime/admin/message_questions.hpp"
+#include "messages/names.hpp"
+#include "runtime/admin/redelivery.hpp"
 #include "runtime/admin/topic_questions.hpp"
 
 namespace cafmq::administration {
 
 namespace {
 
-/// A group's letters on one broker. How far they were sent again is the group's offset there.
-struct letter_box {
-  std::size_t group; ///< which of those that were asked for
-  broker_info broker;
-  local_queue queue;
-  queue_bounds bounds;
-  queue_offset resent; ///< what lies before was sent again
-
-  std::int64_t waiting() const { return bounds.max - std::max(resent, bounds.min); }
-};
-
-/// Of many groups on one broker. There can be thousands, so it is asked for all at once.
-std::vector<letter_box> boxes_on(const cluster_questions& cluster, const broker_info& broker,
-                                 const std::vector<group_name>& groups) {
-  std::vector<letter_box> boxes;
-  std::vector<get_topic_stats> questions;
-  for (const auto& group : groups)
-    questions.push_back({dead_letter_topic_of(group)});
-  const auto stats = cluster.ask_many<topic_stats>(broker, questions);
-  std::vector<fetch_offsets> progress;
-  for (std::size_t i = 0; i < stats.size(); ++i) {
-    if (!stats[i] && code_of(stats[i].error()) == errc::topic_not_exist) continue;
-    if (!stats[i]) refuse(broker, stats[i].error());
-    for (const auto& [id, bounds] : stats[i]->queues) {
-      boxes.push_back({i, broker, {questions[i].topic, id}, bounds, no_offset});
-      progress.push_back({groups[i], {boxes.back().queue}});
-    }
-  }
-  const auto offsets = cluster.ask_many<committed_offsets>(broker, progress);
-  for (std::size_t i = 0; i < offsets.size(); ++i) {
-    if (!offsets[i]) refuse(broker, offsets[i].error());
-    if (!offsets[i]->positions.empty()) boxes[i].resent = offsets[i]->positions.front().offset;
-  }
-  return boxes;
+void add_totals(const dead_letter_queue& queue, dead_letter_count& to) {
+  const auto totals = totals_of(queue);
+  to.waiting += totals.waiting;
+  to.discarded += totals.discarded;
+  to.all += totals.waiting + totals.resent + totals.discarded;
 }
 
-std::vector<letter_box> boxes_of(const cluster_questions& cluster, const group_name& group) {
-  std::vector<letter_box> boxes;
-  for (const auto& broker : cluster.masters())
-    std::ranges::move(boxes_on(cluster, broker, {group}), std::back_inserter(boxes));
-  return boxes;
-}
-
-using visitor =
-  std::function<void(const byte_block& records, std::uint32_t at, const record_view&)>;
-
-/// Reads a box from an offset on; at most `count_max` letters. Returns where the next one is.
-queue_offset read(const cluster_questions& cluster, const letter_box& box, queue_offset from,
-                  std::int64_t count_max, const visitor& visit, std::size_t* bytes_left = nullptr) {
-  pull_messages question;
-  question.group.value = tools_group;
-  question.client.value = cluster.core().id();
-  question.topic = box.queue.topic;
-  question.queue = box.queue.id;
-  question.from = std::max(from, box.bounds.min);
-  while (count_max > 0 && question.from < box.bounds.max
-         && (bytes_left == nullptr || *bytes_left > 0)) {
-    question.count_max =
-      static_cast<std::int32_t>(std::min<std::int64_t>(count_max, pull_count_limit));
-    const auto found = cluster.ask_broker<pulled_messages>(box.broker, question);
-    if (found.next <= question.from) break;
-    if (bytes_left != nullptr) *bytes_left -= std::min(*bytes_left, found.records.size());
-    std::uint32_t at = 0;
-    for_each_record(found.records.span(), [&](const record_view& record) {
-      visit(found.records, at, record);
-      at += static_cast<std::uint32_t>(record.size);
-      --count_max;
-    });
-    question.from = found.next;
-  }
-  return question.from;
-}
-
-/// The group gets or has got the newer value of the key, which this one would replace.
-bool is_superseded(const cluster_questions& cluster, const record_view& letter,
-                   std::map<topic_name, bool>& is_topic_compacted) {
-  const topic_name topic{std::string{find_property(letter.properties, property::retry_topic)}};
-  const std::string key{find_property(letter.properties, property::keys)};
-  if (topic.value.empty() || key.empty()) return false;
-  if (!is_topic_compacted.contains(topic))
-    is_topic_compacted[topic] = is_compacted_anywhere(cluster, topic);
-  const auto newest = is_topic_compacted[topic] ? newest_of_key(cluster, topic, key) : std::nullopt;
-  // Without any, the key was deleted, and its tombstone has expired.
-  return is_topic_compacted[topic]
-         && (!newest
-             || newest->message.property(property::unique_key)
-                  != find_property(letter.properties, property::unique_key));
+message_queue queue_of_dead_letter(const received_message& message) {
+  return {{std::string{message.queue_topic()}}, {message.broker()}, {message.queue_id()}};
 }
 
 } // namespace
 
+dead_letter_state dead_letter_index::state_of(const received_message& message) const {
+  const auto found = queues.find(queue_of_dead_letter(message));
+  return found == queues.end() ? dead_letter_state::waiting
+                               : state_in(found->second, {message.queue_offset()});
+}
+
+dead_letter_count dead_letter_index::count() const {
+  dead_letter_count result{group};
+  for (const auto& [name, queue] : queues)
+    add_totals(queue, result);
+  return result;
+}
+
+/// Later ones are left out, so that the list agrees with `count`.
+message_query dead_letter_index::query(bool with_settled) const {
+  message_query result{dead_letter_topic_of(group)};
+  if (!with_settled)
+    for (const auto& [name, queue] : queues)
+      result.first_offsets.emplace(name, first_waiting(queue).value);
+  result.accepts = [this, with_settled](const received_message& message) {
+    const auto found = queues.find(queue_of_dead_letter(message));
+    return found != queues.end() && message.queue_offset() < found->second.bounds.max.value
+           && (with_settled || state_of(message) == dead_letter_state::waiting);
+  };
+  return result;
+}
+
+page_end dead_letter_index::read(const cluster_questions& cluster, message_query wanted,
+                                 const page_limits& limits, const message_cursor::visitor& visit,
+                                 const std::string& position) const {
+  page_end end;
+  if (!queues.empty())
+    end = message_cursor{cluster, std::move(wanted), position}.read(limits, visit);
+  add_gaps(end.gaps);
+  return end;
+}
+
+void dead_letter_index::add_gaps(std::vector<list_gap>& gaps) const {
+  for (const auto& one : unreachable)
+    if (std::ranges::count(gaps, one.broker, &list_gap::broker) == 0)
+      gaps.push_back({list_gap::cause::unreachable, one.broker, one.problem});
+}
+
+dead_letter_index index_dead_letters(const cluster_questions& cluster, const group_name& group) {
+  dead_letter_index index{group};
+  index.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
+    for (auto& one :
+         cluster.ask_broker<dead_letter_queues>(broker, get_dead_letters{group}).queues) {
+      const message_queue name{dead_letter_topic_of(group), broker.name, one.queue};
+      index.queues.emplace(name, std::move(one));
+    }
+  });
+  return index;
+}
+
+const char* name_of_state(dead_letter_state state) {
+  if (state == dead_letter_state::waiting) return "WAITING";
+  return state == dead_letter_state::resent ? "RESENT" : "DISCARDED";
+}
+
 dead_letter_overview dead_letter_counts(const cluster_questions& cluster) {
   dead_letter_overview all;
-  std::vector<group_name> groups;
+  std::vector<get_dead_letters> requests; // there can be thousands, so they go together
   const std::string any_group = "*";
-  for (const auto& [topic, queues, missing] :
-       topic_summaries(cluster, dead_letter_topic_of({any_group}).value, true)) {
-    groups.push_back({topic.value.substr(dead_letter_topic_prefix.size())});
-    all.groups.push_back({groups.back(), 0, 0});
+  for (const auto& one : topic_summaries(cluster, dead_letter_topic_of({any_group}).value, true)) {
+    requests.push_back({{one.topic.value.substr(dead_letter_topic_prefix.size())}});
+    all.groups.push_back({requests.back().group});
   }
   all.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
-    for (const auto& box : boxes_on(cluster, broker, groups)) {
-      all.groups[box.group].waiting += box.waiting();
-      all.groups[box.group].all += box.bounds.max - box.bounds.min;
-    }
+    const auto responses = cluster.ask_many<dead_letter_queues>(broker, requests);
+    for (const auto& one : responses)
+      if (!one) refuse(broker, one.error());
+    for (std::size_t i = 0; i < responses.size(); ++i)
+      for (const auto& queue : responses[i]->queues)
+        add_totals(queue, all.groups[i]);
   });
   return all;
 }
@@ -133,47 +105,29 @@ dead_letter_overview dead_letter_counts(const cluster_questions& cluster) {
 std::vector<received_message> dead_letters(const cluster_questions& cluster,
                                            const group_name& group, std::int64_t count_max,
                                            bool with_resent, std::size_t bytes_max) {
-  std::vector<received_message> letters;
-  for (const auto& box : boxes_of(cluster, group)) {
-    const auto name = std::make_shared<const std::string>(box.broker.name.value);
-    read(
-      cluster, box, with_resent ? box.bounds.min : box.resent, count_max - std::ssize(letters),
-      [&](const byte_block& records, std::uint32_t at, const record_view&) {
-        letters.emplace_back(records, at, name);
-      },
-      &bytes_max);
-  }
-  return letters;
+  std::vector<received_message> found;
+  if (count_max <= 0) return found;
+  const auto index = index_dead_letters(cluster, group);
+  const page_limits limits{
+    .count = count_max,
+    .bytes = static_cast<std::int64_t>(std::min<std::size_t>(bytes_max, INT64_MAX))};
+  refuse_gaps(index
+                .read(cluster, index.query(with_resent), limits,
+                      [&](const listed_message& one) { found.push_back(one.message); })
+                .gaps);
+  return found;
 }
 
-/// Each goes back to the group as after a failure, and begins to count anew. What was sent is noted
-/// at once, so that a call that fails can be repeated.
 std::int64_t resend_dead_letters(const cluster_questions& cluster, const group_name& group,
                                  std::int64_t count_max) {
-  constexpr std::int64_t noted_each = 100;
-  constexpr std::int32_t shortest_delay = 1;
-  std::int64_t sent = 0;
-  std::map<topic_name, bool> is_topic_compacted;
-  for (const auto& box : boxes_of(cluster, group)) {
-    auto from = std::max(box.resent, box.bounds.min);
-    while (sent < count_max && from < box.bounds.max) {
-      const auto next =
-        read(cluster, box, from, std::min(count_max - sent, noted_each),
-             [&](const byte_block& records, std::uint32_t at, const record_view& record) {
-               if (is_superseded(cluster, record, is_topic_compacted)) return;
-               const auto bytes = records.span().subspan(at, static_cast<std::size_t>(record.size));
-               cluster.ask_broker<send_receipt>(
-                 box.broker, return_messages{group, byte_block{{bytes.begin(), bytes.end()}}, 0,
-                                             shortest_delay, -1});
-               ++sent;
-             });
-      if (next <= from) break;
-      from = next;
-      cluster.ask_broker<offsets_committed>(
-        box.broker, commit_offsets{group, {cluster.core().id()}, {{box.queue, from}}});
-    }
-  }
-  return sent;
+  if (count_max <= 0) return 0;
+  const auto index = index_dead_letters(cluster, group);
+  const auto chosen = choose_dead_letters(cluster, index, {.count_max = count_max}, false);
+  redelivery_counts counts;
+  for (const auto& [queue, ranges] : chosen.ranges)
+    redeliver(cluster, group, queue, ranges, counts);
+  refuse_gaps(chosen.gaps);
+  return counts.sent;
 }
 
 } // namespace cafmq::administration

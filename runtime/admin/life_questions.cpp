@@ -1,134 +1,134 @@
 #include "runtime/admin/life_questions.hpp"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 
-#include "actors/rules/read_selection.hpp"
-#include "messages/admin/group_list.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
-#include "messages/codec/record.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
-#include "runtime/admin/group_questions.hpp"
+#include "runtime/admin/group_facts.hpp"
 #include "runtime/admin/message_questions.hpp"
+#include "runtime/admin/transaction_questions.hpp"
 
 namespace cafmq::administration {
 
 namespace {
 
-/// A copy of a message that a group could not do.
-struct retry_copy {
-  std::int32_t failures = 0;
-  local_queue queue;
-  queue_offset offset;
-};
-
-/// The newest copy in a topic. `own`: of those that wait, only the ones for this topic.
-std::optional<retry_copy> newest_copy(const cluster_questions& cluster, const broker_info& broker,
-                                      const topic_name& topic, const std::string& id,
-                                      const topic_name& own = {}) {
-  std::optional<retry_copy> newest;
-  const auto found =
-    cluster.try_broker<found_messages>(broker, cafmq::query_messages{topic, id, 64});
-  if (!found && code_of(found.error()) == errc::store_corrupt) refuse(broker, found.error());
-  if (!found) return newest; // there is no such topic
-  for_each_record(found->records.span(), [&](const record_view& record) {
-    if (find_property(record.properties, property::unique_key) != id
-        || (!own.value.empty() && own_topic_of(record.properties) != own.value))
-      return;
-    if (!newest || record.reconsume_times >= newest->failures)
-      newest = {record.reconsume_times, {topic, record.queue}, record.offset};
-  });
-  return newest;
-}
-
-/// The group's offset is behind the message: it is done, or has failed and lies elsewhere.
-message_mark after_delivery(const cluster_questions& cluster, const broker_info& broker,
-                            const group_name& group, const std::string& id) {
-  if (newest_copy(cluster, broker, dead_letter_topic_of(group), id))
-    return {group, message_state::given_up};
-  const auto again = retry_topic_of(group);
-  const auto came = newest_copy(cluster, broker, again, id);
-  const auto waits = newest_copy(cluster, broker, {std::string{schedule_topic}}, id, again);
-  if (waits && (!came || waits->failures > came->failures))
-    return {group, message_state::comes_again, waits->failures};
-  if (came && committed_offset(cluster, broker, group, came->queue) <= came->offset)
-    return {group, message_state::comes_again, came->failures};
-  return {group, message_state::consumed, came ? came->failures : 0};
-}
-
-stored_place place_of(const received_message& message) {
-  stored_place place{
-    {{{std::string{message.queue_topic()}}, {message.queue_id()}}, {message.queue_offset()}},
-    message.store_timestamp(),
-    {}};
-  for (const auto& [name, value] : message.properties())
-    append_property(place.properties, name, value);
-  return place;
-}
-
-/// Why the group does not get the message. Nothing: it does.
-std::optional<message_state> excluded_state(const cluster_questions& cluster,
-                                            const broker_info& broker, const group_summary& group,
-                                            const received_message& message) {
-  const auto stored_settings = [&](const group_name& one) {
-    return settings_at(cluster, broker, one);
-  };
-  const auto has_retry_copy = [&](const group_name& parent) {
-    return newest_copy(cluster, broker, retry_topic_of(parent), message.msg_id()).has_value();
-  };
-  switch (exclusion_of(group, place_of(message), stored_settings, has_retry_copy)) {
-    case exclusion::none: break;
-    case exclusion::filtered: return message_state::filtered;
-    case exclusion::other_lane: return message_state::other_lane;
-    case exclusion::unknown_lane: return message_state::passed;
-    case exclusion::skipped: return message_state::skipped;
+/// A topic that does not exist has none.
+std::vector<listed_message> first_matches(const cluster_questions& cluster, message_query query,
+                                          std::int64_t count_max, std::vector<list_gap>& gaps) {
+  std::vector<listed_message> found;
+  try {
+    const auto end = message_cursor{cluster, std::move(query)}.read(
+      {.count = count_max}, [&](const listed_message& one) { found.push_back(one); });
+    gaps.insert(gaps.end(), end.gaps.begin(), end.gaps.end());
+  } catch (const refused& end) {
+    if (end.why.code != errc::topic_not_exist) throw;
   }
-  return std::nullopt;
+  return found;
 }
 
-/// `has_passed`: the group's offset is behind the message.
-message_mark mark_of(const cluster_questions& cluster, const broker_info& broker,
-                     const group_summary& group, const received_message& message, bool has_passed) {
-  const auto excluded = excluded_state(cluster, broker, group, message);
-  if (!has_passed && (!excluded || excluded == message_state::passed))
-    return {group.group, message_state::waits};
-  if (excluded == message_state::filtered || excluded == message_state::skipped)
-    return {group.group, *excluded};
-  // A lane may have failed on a message before its parent got it as a retry.
-  const auto own = after_delivery(cluster, broker, group.group, message.msg_id());
-  const bool has_had_it =
-    own.state == message_state::given_up || own.state == message_state::comes_again;
-  return !excluded || has_had_it ? own : message_mark{group.group, *excluded};
-}
-
-std::vector<message_mark> marks_of(const cluster_questions& cluster, const broker_info& broker,
-                                   const received_message& message) {
-  std::vector<message_mark> marks;
-  const auto place = place_of(message);
-  const auto& queue = place.position.queue;
-  const auto groups = cluster.ask_broker<group_list>(broker, list_groups{true}).groups;
-  std::map<group_name, bool> has_passed;
-  for (const auto& known : groups) {
-    const auto is_its_topic = [&](const auto& one) { return one.topic == queue.topic; };
-    const bool subscribes = std::ranges::any_of(known.subscriptions, is_its_topic);
-    // There can be thousands of groups: only those that have to do with the topic are asked.
-    if (!known.consumers || (!subscribes && std::ranges::none_of(known.topics, is_its_topic)))
-      continue;
-    const auto reached = committed_offset(cluster, broker, known.group, queue);
-    if (reached == no_offset && !subscribes) continue; // it has not begun in this queue
-    has_passed.try_emplace(known.group, reached > place.position.offset);
-    if (const auto lane =
-          closed_lane_of(known.group, settings_at(cluster, broker, known.group), place))
-      has_passed[*lane] = true;
+/// Where it has expired in its topic, a retry or a dead letter may be left.
+received_message any_record_of(const cluster_questions& cluster, const std::string& id,
+                               const topic_name& topic) {
+  try {
+    return view_message(cluster, id, topic);
+  } catch (const refused& end) {
+    const auto code = end.why.code;
+    if (topic.value.empty() || (code != errc::message_not_found && code != errc::topic_not_exist))
+      throw;
+    auto found = view_message(cluster, id, {});
+    if (application_topic_of(found) != topic) throw;
+    return found;
   }
-  for (const auto& known : groups)
-    if (const auto found = has_passed.find(known.group);
-        known.consumers && found != has_passed.end())
-      marks.push_back(mark_of(cluster, broker, known, message, found->second));
-  return marks;
+}
+
+/// Goes on with the message in its own topic, if it is there.
+bool find_in_own_topic(const cluster_questions& cluster, message_life& life,
+                       std::vector<list_gap>& gaps) {
+  if (life.message.queue_topic() == life.topic.value) return true;
+  const auto id = life.message.msg_id();
+  const auto is_same = [&](const received_message& one) {
+    return one.msg_id() == id && one.born_timestamp() == life.message.born_timestamp();
+  };
+  auto found = first_matches(
+    cluster,
+    {.topic = life.topic, .order = list_order::newest_first, .key = id, .accepts = is_same}, 1,
+    gaps);
+  if (!found.empty()) life.message = std::move(found.front().message);
+  return !found.empty();
+}
+
+void add_timer_facts(const cluster_questions& cluster, message_life& life, message_facts& facts,
+                     std::vector<list_gap>& gaps) {
+  const auto id = life.message.msg_id();
+  const auto scheduled =
+    first_matches(cluster,
+                  {.topic = life.topic,
+                   .key = id,
+                   .due = time_range{},
+                   .accepts = [&](const received_message& one) { return one.msg_id() == id; }},
+                  1, gaps);
+  facts.is_scheduled = !scheduled.empty();
+  if (facts.is_scheduled) {
+    life.due = scheduled.front().due;
+    life.can_be_recalled = as_scheduled(scheduled.front()).can_be_recalled;
+    return;
+  }
+  life.due = delivery_of_timer(life.message).due;
+  const auto name = life.topic.value + "+" + id;
+  const auto is_recall = [&](const received_message& one) {
+    return destination_of(one).value.empty() && one.keys() == name;
+  };
+  facts.has_recall =
+    !first_matches(
+       cluster, {.topic = {std::string{timer_topic}}, .key = name, .accepts = is_recall}, 1, gaps)
+       .empty();
+}
+
+/// Of a message that is not in its topic.
+void add_waiting_facts(const cluster_questions& cluster, message_life& life, message_facts& facts,
+                       std::vector<list_gap>& gaps) {
+  const auto stored_in = life.message.queue_topic();
+  const bool is_half = stored_in == half_topic || stored_in == parked_topic;
+  facts.where = is_half ? message_facts::place::transaction : message_facts::place::timer;
+  try {
+    if (!is_half) return add_timer_facts(cluster, life, facts, gaps);
+    const auto outcome = outcome_of_transaction(cluster, life.message.msg_id());
+    facts.end = outcome.end;
+    if (outcome.end == transaction_end::open || outcome.end == transaction_end::parked)
+      life.transaction = outcome.transaction.facts;
+  } catch (const refused& end) {
+    facts.problem = end.why.sentence;
+  }
+}
+
+message_facts gather_facts(const cluster_questions& cluster, message_life& life) {
+  message_facts facts;
+  std::vector<list_gap> gaps;
+  const bool is_copy = !owner_of_copy(life.message).value.empty();
+  // It may be delivered at any moment, so its topic is searched last.
+  if (!is_copy && life.message.queue_topic() != life.topic.value)
+    add_waiting_facts(cluster, life, facts, gaps);
+  const bool is_waiting = facts.is_scheduled || life.transaction.has_value();
+  if (!is_waiting && (find_in_own_topic(cluster, life, gaps) || is_copy)) {
+    facts = {.was_transaction = !life.message.property("PGROUP").empty()};
+    life.due = 0;
+  }
+  const auto masters = cluster.find_masters();
+  life.unreachable = masters.missing;
+  const bool is_outcome_known =
+    facts.has_recall || facts.end == transaction_end::rolled_back || is_waiting;
+  if (const auto lacking = unreachable_in(gaps); !lacking.empty() && !is_outcome_known)
+    facts.problem = lacking.front().problem;
+  if (facts.where != message_facts::place::own_topic) return facts;
+  try {
+    facts.groups = group_facts_of(cluster, masters.there, life.message);
+  } catch (const refused& end) {
+    life.unreachable.push_back({{life.message.broker()}, end.why.sentence});
+  }
+  return facts;
 }
 
 std::vector<traced_moment> traces_of(const cluster_questions& cluster, const std::string& id) {
@@ -138,9 +138,10 @@ std::vector<traced_moment> traces_of(const cluster_questions& cluster, const std
   const auto known = cluster.ask_name_server<topic_overview>(describe_topics{}).topics;
   if (std::ranges::none_of(known, [&](const topic_summary& one) { return one.topic == topic; }))
     return moments;
-  for (const auto& trace : query_messages(cluster, topic, id, traces_max, 0, INT64_MAX))
-    for (auto& record : read_traces(trace.body()))
-      if (record.message == id) moments.push_back({std::move(record), trace.born_host()});
+  std::vector<list_gap> gaps; // `message_life::unreachable` names the missing masters
+  for (const auto& trace : first_matches(cluster, {.topic = topic, .key = id}, traces_max, gaps))
+    for (auto& record : read_traces(trace.message.body()))
+      if (record.message == id) moments.push_back({std::move(record), trace.message.born_host()});
   std::ranges::stable_sort(moments, {}, [](const traced_moment& one) { return one.what.at; });
   return moments;
 }
@@ -149,9 +150,12 @@ std::vector<traced_moment> traces_of(const cluster_questions& cluster, const std
 
 message_life life_of(const cluster_questions& cluster, const std::string& id,
                      const topic_name& topic) {
-  message_life life{view_message(cluster, id, topic), {}, {}};
-  for (const auto& broker : cluster.masters({.broker = life.message.broker()}))
-    life.groups = marks_of(cluster, broker, life.message);
+  message_life life{any_record_of(cluster, id, topic), {}, {}};
+  life.topic = application_topic_of(life.message);
+  auto status = status_of(gather_facts(cluster, life));
+  life.state = status.state;
+  life.detail = std::move(status.detail);
+  life.groups = std::move(status.groups);
   life.trace = traces_of(cluster, life.message.msg_id());
   add_repeats(cluster, life);
   return life;

@@ -1,25 +1,19 @@
-#include <algorithm>
-
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/redelivery.hpp"
 #include "runtime/admin/reports/json_views.hpp"
 #include "runtime/admin/reports/message_story.hpp"
 #include "runtime/console/list_pages.hpp"
 
-// What the pages show of single messages: found ones, their life, dead letters, transactions.
+// What the pages show of single messages: their state, and dead letters.
 
 namespace cafmq::web {
 
 namespace {
 
-constexpr int found_max = 100;
-constexpr std::size_t found_bytes_max = std::size_t{16} << 20;
-
-std::string list_of(const page_request& request, const std::vector<received_message>& messages) {
-  if (!messages.empty() && std::ranges::none_of(messages, request.may_read))
-    throw unreadable_message();
-  std::vector<std::string> rows;
-  for (const auto& message : messages)
-    if (request.may_read(message)) rows.push_back(message_row(message));
-  return json_line{}.raw("messages", json_array(rows)).str();
+/// One JSON object with the keys of both. Pre: neither is empty.
+std::string with_keys_of(std::string object, const json_line& more) {
+  object.back() = ',';
+  return object.append(more.str(), 1);
 }
 
 std::string show_message(page_ground& ground, const page_request& request) {
@@ -30,25 +24,45 @@ std::string show_message(page_ground& ground, const page_request& request) {
   for (const auto& one : moments_of(life))
     moments.push_back(
       json_line{}.number("at", one.at).text("who", one.who).text("what", one.what).str());
-  for (const auto& mark : life.groups)
-    groups.push_back(json_line{}
-                       .text("group", mark.group.value)
-                       .text("state", name_of(mark.state))
-                       .text("what", text_of(mark))
-                       .str());
-  return json_line{}
-    .raw("message", message_line(life.message))
-    .raw("moments", json_array(moments))
-    .raw("groups", json_array(groups))
-    .str();
+  groups.reserve(life.groups.size());
+  for (auto mark : life.groups) {
+    auto line = json_of(mark);
+    mark.due = 0; // the page shows it in the browser's time zone
+    groups.push_back(with_keys_of(std::move(line), json_line{}.text("what", text_of(mark))));
+  }
+  return with_keys_of(state_json(life), json_line{}
+                                          .raw("message", message_line(life.message))
+                                          .raw("moments", json_array(moments))
+                                          .raw("groups", json_array(groups))
+                                          .raw("unreachable", json_of(life.unreachable)));
+}
+
+std::string dead_letters_of_group(page_ground& ground, const page_request& request,
+                                  const group_name& group) {
+  const auto index = value_of(result_of([&] {
+    return administration::index_dead_letters(questions_of(ground.watch.cluster()), group);
+  }));
+  const administration::message_choice choice{.key = request.field_or("key", ""),
+                                              .tags = request.field_or("tags", ""),
+                                              .sql = request.field_or("filter", "")};
+  listed_page found;
+  if (!index.queues.empty())
+    found = read_page(
+      ground, request, choice.applied_to(index.query(request.field_or("resent", "") == "true")),
+      [&](const listed_message& one) {
+        return with_keys_of(
+          message_row(one.message),
+          json_line{}.text("state", administration::name_of_state(index.state_of(one.message))));
+      });
+  if (found.is_forbidden) throw unreadable_message();
+  index.add_gaps(found.end.gaps);
+  return page_line(found.end, found.rows).raw("counts", json_of(index.count())).str();
 }
 
 std::string show_dead_letters(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   if (const auto group = request.field_or("group", ""); !group.empty())
-    return list_of(request, value_of(cluster.dead_letters({group}, found_max,
-                                                          request.field_or("resent", "") == "true",
-                                                          found_bytes_max)));
+    return dead_letters_of_group(ground, request, {group});
   std::vector<std::string> rows;
   const auto found = value_of(cluster.dead_letter_counts());
   for (const auto& count : found.groups)

@@ -387,8 +387,9 @@ const names other_commands{
   "cluster init",
   // One makes the kinds, two need a topic without consumers, and the others store ordinary
   // messages.
-  "group set", "group delete", "group remove-topic", "transaction resolve", "key put",
-  "key delete"};
+  "group set", "group delete", "group remove-topic", "transaction resolve", "key put", "key delete",
+  // One reaches no consumer, and one takes the path of `dead-letter resend`.
+  "dead-letter discard", "message redeliver"};
 
 TEST_CASE("consumer matrix: every operation works for every kind of consumer") {
   for (const auto& what : operations)

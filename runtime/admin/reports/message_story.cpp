@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include "messages/codec/retry_origin.hpp"
+#include "runtime/format/json_line.hpp"
+#include "runtime/format/table.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -37,7 +41,78 @@ std::string text_of(const repeated_send& repeat) {
          + (repeat.key.empty() ? "" : " with the key " + repeat.key) + ", which was not stored";
 }
 
+std::string text_without_detail(const message_mark& mark) {
+  const auto when = mark.due > 0 ? " at " + readable_time(mark.due) : "";
+  const auto after = mark.failures > 0 ? ", after it had failed " + times(mark.failures) : "";
+  switch (mark.state) {
+    case message_state::waits: return "has not consumed it yet";
+    case message_state::in_flight: return "has it in flight" + after;
+    case message_state::consumed: return "has consumed it" + after;
+    case message_state::comes_again:
+      return "has failed " + times(mark.failures) + "; it will be retried" + when;
+    case message_state::given_up:
+      return "moved it to the dead-letter topic: cafmq dead-letter list " + mark.group.value;
+    case message_state::resent:
+      return "had it resent" + (mark.due > 0 ? "; it will be delivered" + when : "");
+    case message_state::filtered: return "does not get it: its subscription excludes it";
+    case message_state::other_lane: return "does not get it: it went to another lane";
+    case message_state::passed:
+      return "has passed it; whether a lane or its parent got it is not known";
+    case message_state::skipped:
+      return mark.is_discarded ? "has skipped it: its dead letter was discarded"
+                               : "has skipped it: it began later, or was reset past it";
+    case message_state::unknown: break;
+  }
+  return "unknown";
+}
+
+std::string text_without_detail(const message_life& life) {
+  const auto& topic = life.topic.value;
+  switch (life.state) {
+    case send_state::stored: return "was stored in " + topic;
+    case send_state::scheduled:
+      return "is scheduled for " + topic + " at " + readable_time(life.due);
+    case send_state::recalled: return "was recalled, and will not be delivered to " + topic;
+    case send_state::open: return "is open: it reaches " + topic + " if its transaction commits";
+    case send_state::parked:
+      return "is parked: it reaches " + topic + " only with cafmq transaction resolve";
+    case send_state::committed: return "was committed to " + topic;
+    case send_state::rolled_back: return "was rolled back, and will not be delivered to " + topic;
+    case send_state::unknown: break;
+  }
+  return "was sent to " + topic + "; its state is unknown";
+}
+
+std::string with_detail(std::string text, const std::string& detail) {
+  if (!detail.empty()) text.append(" (").append(detail).append(")");
+  return text;
+}
+
+std::string storing_text(const message_life& life) {
+  const auto& message = life.message;
+  if (message.queue_topic() == life.topic.value)
+    return "stored it in " + life.topic.value + ", queue " + message.broker() + "/"
+           + std::to_string(message.queue_id()) + " at offset "
+           + std::to_string(message.queue_offset());
+  const bool is_copy = has_trusted_origin(message.queue_topic());
+  return (is_copy ? "stored a copy of it, from " : "accepted it for ") + life.topic.value;
+}
+
 } // namespace
+
+const char* name_of(send_state state) {
+  switch (state) {
+    case send_state::stored: return "STORED";
+    case send_state::scheduled: return "SCHEDULED";
+    case send_state::recalled: return "RECALLED";
+    case send_state::open: return "OPEN";
+    case send_state::parked: return "PARKED";
+    case send_state::committed: return "COMMITTED";
+    case send_state::rolled_back: return "ROLLED_BACK";
+    case send_state::unknown: break;
+  }
+  return "UNKNOWN";
+}
 
 const char* name_of(message_state state) {
   switch (state) {
@@ -49,37 +124,52 @@ const char* name_of(message_state state) {
     case message_state::other_lane: return "OTHER_LANE";
     case message_state::passed: return "PASSED";
     case message_state::skipped: return "SKIPPED";
+    case message_state::in_flight: return "IN_FLIGHT";
+    case message_state::resent: return "RESENT";
+    case message_state::unknown: break;
   }
-  return "";
+  return "UNKNOWN";
+}
+
+std::string state_text(const message_life& life) {
+  return with_detail(text_without_detail(life), life.detail);
 }
 
 std::string text_of(const message_mark& mark) {
-  switch (mark.state) {
-    case message_state::waits: return "has not consumed it yet";
-    case message_state::consumed:
-      return "has consumed it"
-             + (mark.failures > 0 ? ", after it had failed " + times(mark.failures) : "");
-    case message_state::comes_again:
-      return "has failed " + times(mark.failures) + "; it will be redelivered";
-    case message_state::given_up:
-      return "moved it to the dead-letter topic: cafmq dead-letter list " + mark.group.value;
-    case message_state::filtered: return "does not get it: its subscription excludes it";
-    case message_state::other_lane: return "does not get it: it went to another lane";
-    case message_state::passed:
-      return "has passed it; whether a lane or its parent got it is not known";
-    case message_state::skipped: return "has skipped it: it began later, or was reset past it";
+  return with_detail(text_without_detail(mark), mark.detail);
+}
+
+std::string state_json(const message_life& life) {
+  json_line line;
+  line.text("msgId", life.message.msg_id())
+    .text("topic", life.topic.value)
+    .text("state", name_of(life.state));
+  if (life.due > 0) line.number("due", life.due);
+  if (life.state == send_state::scheduled) line.flag("canBeRecalled", life.can_be_recalled);
+  if (const auto& open = life.transaction) {
+    line.text("producerGroup", open->producer_group.value).number("checks", open->checks);
+    if (open->next_check > 0) line.number("nextCheck", open->next_check);
   }
-  return {};
+  if (!life.detail.empty()) line.text("detail", life.detail);
+  return line.str();
+}
+
+std::string json_of(const message_mark& mark) {
+  json_line line;
+  line.text("group", mark.group.value)
+    .text("state", name_of(mark.state))
+    .number("failures", mark.failures);
+  if (mark.due > 0) line.number("due", mark.due);
+  if (mark.is_discarded) line.flag("isDiscarded", true);
+  if (!mark.detail.empty()) line.text("detail", mark.detail);
+  return line.str();
 }
 
 std::vector<moment> moments_of(const message_life& life) {
   const auto& message = life.message;
-  const auto place = message.broker() + "/" + std::to_string(message.queue_id());
   std::vector<moment> moments{
     {message.born_timestamp(), message.born_host(), "created the message"},
-    {message.store_timestamp(), message.broker(),
-     "stored it in " + std::string{message.queue_topic()} + ", queue " + place + " at offset "
-       + std::to_string(message.queue_offset())}};
+    {message.store_timestamp(), message.broker(), storing_text(life)}};
   for (const auto& [record, host] : life.trace)
     moments.push_back({record.at, record.group + " at " + host, text_of(record)});
   if (life.has_more_repeats && !life.repeats.empty())

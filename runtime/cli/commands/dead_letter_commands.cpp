@@ -4,9 +4,14 @@
 #include <memory>
 #include <optional>
 
-#include "messages/admin/group_list.hpp"
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/changes/delivery_changes.hpp"
+#include "runtime/admin/group_facts.hpp"
+#include "runtime/admin/message_questions.hpp"
 #include "runtime/admin/reports/json_views.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/cli/change_command.hpp"
+#include "runtime/cli/message_choice_options.hpp"
+#include "runtime/cli/message_listing.hpp"
 #include "runtime/format/message_text.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
@@ -17,19 +22,20 @@ namespace cafmq::program {
 
 namespace {
 
-struct letter_options : client_options {
+struct letter_options : change_options {
   std::string group;
   std::string id;
-  std::optional<std::int64_t> count;
+  administration::message_choice choice;
   bool all = false;
 };
 
 exit_code list_groups(const letter_options& options) {
   const auto found = value_or_fail(open_admin(options).dead_letter_counts());
-  text_table table{{"group", "dead letters", "resent"}};
+  text_table table{{"group", "dead letters", "resent", "discarded"}};
   for (const auto& count : found.groups) {
     if (options.json) print(json_of(count) + "\n");
-    table.add({count.group.value, grouped(count.waiting), grouped(count.all - count.waiting)});
+    table.add({count.group.value, grouped(count.waiting), grouped(count.resent()),
+               grouped(count.discarded)});
   }
   if (!options.json && !found.groups.empty())
     print(table.render());
@@ -46,91 +52,121 @@ void warn_of_unknown_group(admin& cluster, const std::string& name) {
                  printable_line(name).c_str());
 }
 
-std::vector<received_message> letters_of(const letter_options& options, std::int64_t count_max) {
-  auto cluster = open_admin(options);
-  auto letters = value_or_fail(
-    cluster.dead_letters({options.group}, options.count.value_or(count_max), options.all));
-  if (letters.empty()) warn_of_unknown_group(cluster, options.group);
-  return letters;
+/// With --all, it has the key deadLetterState.
+std::string dead_letter_line(const letter_options& options,
+                             const administration::dead_letter_index& index,
+                             const received_message& message) {
+  auto line = message_line(message);
+  if (options.all)
+    line.insert(line.size() - 1,
+                ",\"deadLetterState\":"
+                  + json_text(administration::name_of_state(index.state_of(message))));
+  return line;
 }
 
-std::string origin_of(const received_message& letter) {
-  return std::string{letter.property(property::retry_topic)};
+std::vector<std::string> dead_letter_row(const received_message& message) {
+  constexpr std::size_t body_columns = 40;
+  return {administration::application_topic_of(message).value,
+          message.msg_id(),
+          std::string{message.keys()},
+          std::string{message.tags()},
+          std::to_string(message.reconsume_times()),
+          readable_time(message.store_timestamp()),
+          shortened(is_utf8(message.body()) ? message.body() : "(bytes)", body_columns)};
+}
+
+exit_code print_dead_letters(const letter_options& options, bool as_json) {
+  constexpr std::int64_t listed_max = 32;
+  auto cluster = open_admin(options);
+  const auto& choice = options.choice;
+  std::vector<std::string> titles{"topic",      "message id", "keys", "tags",
+                                  "deliveries", "dead since", "body"};
+  if (options.all) titles.insert(titles.end() - 1, "state");
+  row_printer rows{std::move(titles)};
+  const auto end = value_or_fail(result_of([&] {
+    const auto index = administration::index_dead_letters(questions_of(cluster), {options.group});
+    const auto add = [&](const listed_message& one) {
+      if (as_json) return rows.add_line(dead_letter_line(options, index, one.message));
+      auto row = dead_letter_row(one.message);
+      if (options.all)
+        row.insert(row.end() - 1, administration::name_of_state(index.state_of(one.message)));
+      rows.add_row(std::move(row));
+    };
+    return index.read(
+      questions_of(cluster), choice.applied_to(index.query(options.all)),
+      {.count = as_json || choice.count_max < INT64_MAX ? choice.count_max : listed_max}, add);
+  }));
+  rows.flush();
+  if (end.count == 0 && end.is_whole()) {
+    warn_of_unknown_group(cluster, options.group);
+    if (!as_json)
+      print("group " + options.group + " has no " + (choice.has_conditions() ? "such " : "")
+            + "dead letters" + (options.all ? "" : " that were not resent or discarded") + "\n");
+  }
+  if (!end.is_last() && as_json)
+    std::fputs("cafmq: there are more; leave out --count to get all\n", stderr);
+  else if (!end.is_last())
+    print("there are more; set the number with --count, or get all with --json\n");
+  return report_gaps(end.gaps);
 }
 
 exit_code export_letters(const letter_options& options) {
   // The shell has created this file, with the user's umask.
   if (std::error_code unknown; std::filesystem::is_regular_file("/dev/stdout", unknown))
     static_cast<void>(make_private("/dev/stdout")); // a foreign file stays as it is
-  for (const auto& letter : letters_of(options, INT64_MAX))
-    print(message_line(letter) + "\n");
-  return exit_code::ok;
+  return print_dead_letters(options, true);
 }
 
 exit_code list_letters(const letter_options& options) {
   if (options.group.empty()) return list_groups(options);
-  if (options.json) return export_letters(options);
-  constexpr std::int64_t listed_max = 32;
-  constexpr std::size_t body_columns = 40;
-  const auto letters = letters_of(options, listed_max + 1);
-  text_table table{{"topic", "message id", "keys", "tags", "deliveries", "dead since", "body"}};
-  std::int64_t listed = 0;
-  for (const auto& letter : letters) {
-    if (!options.count && listed == listed_max) break;
-    ++listed;
-    table.add({origin_of(letter), letter.msg_id(), std::string{letter.keys()},
-               std::string{letter.tags()}, std::to_string(letter.reconsume_times()),
-               readable_time(letter.store_timestamp()),
-               shortened(is_utf8(letter.body()) ? letter.body() : "(bytes)", body_columns)});
-  }
-  if (letters.empty())
-    print("group " + options.group + " has no dead letters"
-          + (options.all ? "" : " that were not resent") + "\n");
-  else
-    print(table.render());
-  if (std::ssize(letters) > listed)
-    print("there are more; set the number with --count, or get all with --json\n");
-  return exit_code::ok;
+  return options.json ? export_letters(options) : print_dead_letters(options, false);
 }
 
 exit_code show_letter(const letter_options& options) {
-  for (const auto& letter : letters_of(options, INT64_MAX)) {
-    if (letter.msg_id() != options.id && letter.offset_msg_id() != options.id) continue;
-    print(options.json ? message_line(letter) + "\n" : message_text(letter));
-    return exit_code::ok;
-  }
-  throw command_failed(exit_code::not_found,
-                       "group " + options.group + " has no dead letter " + options.id);
-}
-
-/// A lane that is not open hands its retries over.
-std::string receiver_of(admin& cluster, const std::string& name) {
-  if (const auto group = cluster.describe_group({name}))
-    for (const auto& one : group->lanes)
-      if (one.group.value == name && one.state != lane_state::parent
-          && one.state != lane_state::open)
-        return one.parent.value + ", the parent of lane " + name;
-  return name;
-}
-
-exit_code resend_letters(const letter_options& options) {
   auto cluster = open_admin(options);
-  const auto sent =
-    value_or_fail(cluster.resend_dead_letters({options.group}, options.count.value_or(INT64_MAX)));
-  if (sent == 0) warn_of_unknown_group(cluster, options.group);
-  if (options.json)
-    print(json_line{}.text("group", options.group).number("resent", sent).str() + "\n");
-  else
-    print(grouped(sent) + (sent == 1 ? " message was" : " messages were") + " resent to group "
-          + receiver_of(cluster, options.group) + "\n");
+  print(value_or_fail(result_of([&] {
+    const auto index = administration::index_dead_letters(questions_of(cluster), {options.group});
+    std::optional<received_message> newest;
+    std::vector<list_gap> gaps;
+    const bool has_any = administration::visit_dead_letters_with_id(
+      questions_of(cluster), index, options.id, gaps, [&](const listed_message& one) {
+        if (options.all || index.state_of(one.message) == dead_letter_state::waiting)
+          newest = one.message;
+      });
+    if (!has_any) warn_of_unknown_group(cluster, options.group);
+    if (!newest)
+      administration::refuse_not_found(
+        "group " + options.group + " has no dead letter " + options.id
+          + (has_any ? " that waits; it was resent or discarded, so use --all" : ""),
+        unreachable_in(gaps));
+    return options.json ? dead_letter_line(options, index, *newest) + "\n" : message_text(*newest);
+  })));
   return exit_code::ok;
+}
+
+exit_code settle_chosen(const letter_options& options, bool discards) {
+  const auto& choice = options.choice;
+  if (discards
+      && options.all
+           == (!choice.ids.empty() || choice.has_conditions() || choice.count_max < INT64_MAX))
+    throw command_failed(exit_code::wrong_use,
+                         "name ids, conditions or a count, or else use --all");
+  auto cluster = open_admin(options);
+  return run_change(options, [&] {
+    return plan_dead_letters(cluster, {{options.group}, choice, discards});
+  });
+}
+
+exit_code resend_letters(const letter_options& options) { return settle_chosen(options, false); }
+exit_code discard_dead_letters(const letter_options& options) {
+  return settle_chosen(options, true);
 }
 
 } // namespace
 
 void add_dead_letter_commands(CLI::App& app, action& chosen) {
   auto* letters = app.add_subcommand(
-    "dead-letter", "List, export and resend messages that exhausted their retries");
+    "dead-letter", "List, export, resend and discard messages that exhausted their retries");
   letters->require_subcommand(1);
   auto options = std::make_shared<letter_options>();
   const auto add = [&](const char* name, const char* about,
@@ -138,25 +174,24 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
     auto* command = letters->add_subcommand(name, about);
     auto* group = command->add_option("GROUP", options->group, "The consumer group");
     if (run != list_letters) group->required();
-    add_client_options(*command, *options);
+    if (run == resend_letters || run == discard_dead_letters) {
+      command->add_option("ID", options->choice.ids, "Message ids, instead of conditions");
+      add_change_options(*command, *options);
+    } else {
+      add_client_options(*command, *options);
+    }
     command->callback(
       [&chosen, options, run] { chosen = [options, run] { return run(*options); }; });
     return command;
   };
   const auto add_all = [&](CLI::App* command) {
-    command->add_flag("--all", options->all, "Include those that were already resent");
-  };
-  const auto add_count = [&](CLI::App* command) {
-    command
-      ->add_option("--count", options->count,
-                   "Maximum number of dead letters, broker by broker and oldest first")
-      ->check(above_zero);
+    command->add_flag("--all", options->all, "Include those that were resent or discarded");
   };
   auto* list =
     add("list", "List the dead letters of a group; without a group, count them per group",
         list_letters);
   add_all(list);
-  add_count(list);
+  add_choice_options(*list, options->choice);
   auto* show = add("show", "Show one dead letter in full", show_letter);
   show->add_option("ID", options->id, "The message id")->required();
   add_all(show);
@@ -164,12 +199,17 @@ void add_dead_letter_commands(CLI::App& app, action& chosen) {
     add("export", "Print all dead letters, one JSON object per line, as consume --json does",
         export_letters);
   add_all(all);
-  add_count(all);
+  add_choice_options(*all, options->choice);
   auto* resend = add("resend", "Resend dead letters to their group only", resend_letters);
-  add_count(resend);
-  resend->footer("One of a compacted topic is passed over if its key has a newer value.\n"
-                 "They are delivered within seconds, with a fresh retry count. A dead letter is "
-                 "resent only once.");
+  add_choice_options(*resend, options->choice);
+  resend->footer("Without ids or conditions, all that wait are resent. They are delivered within "
+                 "seconds, with a fresh retry count. A dead letter is resent only once.\n"
+                 "One of a compacted topic is discarded if its key has a newer value.");
+  auto* discard =
+    add("discard", "Discard dead letters, so that they are not resent", discard_dead_letters);
+  add_choice_options(*discard, options->choice);
+  discard->add_flag("--all", options->all, "Discard all that wait");
+  discard->footer("They stay on disk until they expire, and dead-letter list --all shows them.");
 }
 
 } // namespace cafmq::program

@@ -4,6 +4,7 @@
 
 #include "runtime/admin/reports/message_story.hpp"
 #include "runtime/cli/command.hpp"
+#include "runtime/cli/message_choice_options.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
@@ -22,6 +23,7 @@ exit_code trace(const trace_options& options) {
   const auto life = value_or_fail(open_admin(options).life_of(options.id, {options.topic}));
   const auto moments = moments_of(life);
   const auto trace_id = life.message.trace_id();
+  constexpr const char* without_them = "the states may be incomplete";
   if (options.json) {
     for (const auto& one : moments) {
       auto line = json_line{}.number("at", one.at).text("who", one.who).text("what", one.what);
@@ -33,18 +35,15 @@ exit_code trace(const trace_options& options) {
       print(line.str() + "\n");
     }
     if (life.has_more_repeats) print(json_line{}.flag("hasMoreRepeats", true).str() + "\n");
+    print(state_json(life) + "\n");
     for (const auto& one : life.groups)
-      print(json_line{}
-              .text("group", one.group.value)
-              .text("state", name_of(one.state))
-              .number("failures", one.failures)
-              .str()
-            + "\n");
-    return exit_code::ok;
+      print(json_of(one) + "\n");
+    return end_with(life.unreachable, without_them);
   }
   text_table table{{"", "who", "what"}};
   for (const auto& one : moments)
     table.add({readable_time(one.at), one.who, one.what});
+  if (life.state != send_state::stored) table.add({"now", "the message", state_text(life)});
   for (const auto& one : life.groups)
     table.add({"now", "group " + one.group.value, text_of(one)});
   const auto is_asked_for = [&](const repeated_send& one) { return one.msg_id == options.id; };
@@ -54,7 +53,7 @@ exit_code trace(const trace_options& options) {
   if (!trace_id.empty()) print("it belongs to trace " + std::string{trace_id} + "\n");
   if (life.trace.empty())
     print("clients with enableTrace = true also record who sent and consumed it, and when\n");
-  return exit_code::ok;
+  return end_with(life.unreachable, without_them);
 }
 
 } // namespace
@@ -62,15 +61,16 @@ exit_code trace(const trace_options& options) {
 void add_trace_command(CLI::App& message, action& chosen) {
   auto options = std::make_shared<trace_options>();
   auto* command = message.add_subcommand(
-    "trace", "Show the history of a message, its repeats, and which groups have consumed it");
+    "trace", "Show the state and history of a message, and how far each group is with it");
   command->add_option("ID", options->id, "Its offset message id or unique key")->required();
   command->add_option("--topic", options->topic,
-                      "The topic to search for a unique key; default: all topics");
+                      "The topic to which it was sent; default: all topics");
   add_client_options(*command, *options);
   command->footer("The id of a repeat leads to its first copy. With --json, the line of a repeat "
                   "has repeat (RETRY or KEY), msgId and firstMsgId.\n"
                   "Exits with 3 if there is no such message.");
   command->callback([&chosen, options] { chosen = [options] { return trace(*options); }; });
+  add_redeliver_command(message, chosen);
 }
 
 } // namespace cafmq::program

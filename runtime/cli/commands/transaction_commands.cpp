@@ -1,9 +1,14 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "runtime/admin/admin_result.hpp"
+#include "runtime/admin/changes/delivery_changes.hpp"
 #include "runtime/admin/reports/json_views.hpp"
-#include "runtime/cli/command.hpp"
+#include "runtime/admin/transaction_questions.hpp"
+#include "runtime/cli/change_command.hpp"
+#include "runtime/cli/message_listing.hpp"
 #include "runtime/format/message_text.hpp"
+#include "runtime/format/printable.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 
@@ -11,39 +16,45 @@ namespace cafmq::program {
 
 namespace {
 
-struct transaction_options : client_options {
+struct transaction_options : change_options {
   std::string id;
   std::string decision;
-  std::int32_t count = 32;
+  list_options listed;
   bool parked = false;
 };
 
 exit_code list(const transaction_options& options) {
+  constexpr std::size_t body_columns = 30;
   auto cluster = open_admin(options);
-  const auto found = value_or_fail(options.parked ? cluster.parked_transactions(options.count)
-                                                  : cluster.open_transactions(options.count));
-  std::vector<std::string> columns{"message id", "topic", "producer group",
+  std::vector<std::string> columns{"message id", "topic", "keys", "producer group",
                                    "broker",     "since", "asked"};
   if (!options.parked) columns.emplace_back("next check");
-  text_table table{std::move(columns)};
-  for (const auto& one : found.transactions) {
-    if (options.json) print(json_of(one) + "\n");
-    std::vector<std::string> row{
-      one.facts.unique_key,           one.facts.queue.topic.value,
-      one.facts.producer_group.value, one.broker.value,
-      readable_time(one.facts.since), std::to_string(one.facts.checks) + " times"};
+  columns.emplace_back("body");
+  row_printer rows{std::move(columns)};
+  const auto add = [&](const waiting_transaction& one) {
+    if (options.json) return rows.add_line(json_of(one));
+    std::vector<std::string> row{one.facts.unique_key,
+                                 one.facts.queue.topic.value,
+                                 std::string{one.message.keys()},
+                                 one.facts.producer_group.value,
+                                 one.broker.value,
+                                 readable_time(one.facts.since),
+                                 std::to_string(one.facts.checks) + " times"};
     if (!options.parked) row.push_back(readable_time(one.facts.next_check));
-    table.add(std::move(row));
-  }
-  constexpr const char* without_them = "its transactions are not listed";
-  if (options.json) return end_with(found.unreachable, without_them);
-  if (!found.transactions.empty())
-    print(table.render());
-  else if (found.unreachable.empty())
+    const auto body = one.message.body();
+    row.push_back(shortened(is_utf8(body) ? body : "(bytes)", body_columns));
+    rows.add_row(std::move(row));
+  };
+  const auto page = value_or_fail(result_of([&] {
+    return administration::visit_transactions(questions_of(cluster),
+                                              {options.parked, {}, limits_of(options.listed)}, add);
+  }));
+  rows.flush();
+  if (!options.json && page.end.count == 0 && page.end.is_whole())
     print(options.parked ? "no message is parked\n" : "no transaction is open\n");
-  if (found.open > std::ssize(found.transactions))
-    print(grouped(found.open) + " are open; see more of them with --count\n");
-  return end_with(found.unreachable, without_them);
+  if (!options.json && !page.end.is_last())
+    print(grouped(page.total) + (options.parked ? " are parked\n" : " are open\n"));
+  return end_list(page.end);
 }
 
 exit_code show(const transaction_options& options) {
@@ -60,23 +71,10 @@ exit_code show(const transaction_options& options) {
 }
 
 exit_code resolve(const transaction_options& options) {
-  const auto wanted =
-    options.decision == "commit" ? transaction_state::commit : transaction_state::rollback;
-  const auto end = value_or_fail(open_admin(options).resolve_transaction(options.id, wanted));
-  const bool is_committed = end == transaction_end::committed;
-  const auto* state = is_committed                     ? "COMMITTED"
-                      : end == transaction_end::parked ? "PARKED"
-                                                       : "ROLLED_BACK";
-  const auto* sentence =
-    is_committed ? " is committed, and will be delivered unless it repeats a deduplication key\n"
-    : end == transaction_end::parked ? " stays parked and is not delivered\n"
-                                     : " is rolled back and will not be delivered\n";
-  if (options.json)
-    print(json_line{}.text("msgId", options.id).text("state", state).str() + "\n");
-  else
-    print("message " + options.id + sentence);
-  if (is_committed == (wanted == transaction_state::commit)) return exit_code::ok;
-  throw command_failed(exit_code::failed, "it was already resolved, and is unchanged");
+  auto cluster = open_admin(options);
+  return run_change(options, [&] {
+    return plan_resolution(cluster, {options.id, options.decision == "commit"});
+  });
 }
 
 } // namespace
@@ -96,9 +94,7 @@ void add_transaction_commands(CLI::App& app, action& chosen) {
   auto* list_command = add("list", "List open transactions, oldest first", list);
   list_command->add_flag("--parked", options->parked,
                          "List parked transactions, which no producer could resolve");
-  list_command->add_option("--count", options->count, "Maximum number of transactions to list")
-    ->check(above_zero)
-    ->capture_default_str();
+  add_count_options(*list_command, options->listed);
   add_client_options(*list_command, *options);
   auto* show_command = add("show", "Show one transaction with its message", show);
   show_command->add_option("ID", options->id, "The message id")->required();
@@ -109,9 +105,10 @@ void add_transaction_commands(CLI::App& app, action& chosen) {
   resolve_command->add_option("DECISION", options->decision, "commit delivers the message")
     ->required()
     ->check(CLI::IsMember({"commit", "rollback"}));
-  add_client_options(*resolve_command, *options);
-  resolve_command->footer("Exits with 1 if the transaction was already resolved, which leaves it "
-                          "unchanged. Exits with 3 if there is no such transaction.");
+  add_change_options(*resolve_command, *options);
+  resolve_command->footer(
+    "Exits with 1 if the transaction was already resolved the other way, which "
+    "leaves it unchanged. Exits with 3 if there is no such transaction.");
 }
 
 } // namespace cafmq::program

@@ -1,30 +1,61 @@
-// The dialogs for dead letters and transactions.
+// The dialogs for dead letters, redeliveries and transactions.
 
-import {option} from './change_fields.js';
-import {counted} from './text.js';
+const resent = 'Only this group gets them, within seconds, and with all their retries.';
+const discarded = 'They are not resent. They stay on disk until they expire.';
 
-export const resendDeadLetters = (group, waiting) => ({
-  title: `Resend dead letters to ${group}`,
-  verb: 'Resend them',
-  about: 'Only this group gets them, within seconds, and with all their retries. Try one first.',
-  fields: [
-    {
-      name: 'count',
-      label: 'Number to resend, oldest first',
-      is: 'number',
-      value: '1',
-      help: `${counted(waiting, 'is waiting', 'are waiting')}. Leave it empty to send all.`,
-    },
-  ],
-  command: (values) => ['dead-letter', 'resend', group, ...option('--count', values.count)],
+/// `chosen`: the conditions of the list, or the `id` of one dead letter.
+const deadLetters = (group, chosen, count) => ({
+  given: {group, ...chosen},
+  fields: chosen.id
+    ? []
+    : [{name: 'count', label: 'Number, oldest first', is: 'number', value: count, help: 'Leave it empty for all.'}],
 });
 
-export const resolveTransaction = (one, decision) => ({
+export const resendDeadLetters = (group, chosen = {}) => ({
+  ...deadLetters(group, chosen, '1'),
+  title: `Resend ${chosen.id ? 'this dead letter' : 'dead letters'} to ${group}`,
+  verb: chosen.id ? 'Resend it' : 'Resend them',
+  about: chosen.id ? resent : `${resent} Try one first.`,
+  change: 'dead-letter-resend',
+});
+
+export const discardDeadLetters = (group, chosen = {}) => ({
+  ...deadLetters(group, chosen, ''),
+  title: `Discard ${chosen.id ? 'this dead letter' : 'dead letters'} of ${group}?`,
+  verb: chosen.id ? 'Discard it' : 'Discard them',
+  danger: true,
+  about: discarded,
+  change: 'dead-letter-discard',
+});
+
+export const redeliverMessage = (topic, id, group) => ({
+  title: `Deliver this message to ${group} again`,
+  verb: 'Redeliver it',
+  about: 'Only this group gets it, within seconds. Its offsets stay as they are.',
+  change: 'message-redeliver',
+  given: {topic, id, group},
+});
+
+export const redeliverMessages = ({topic, key, tags, filter}) => ({
+  title: `Deliver messages of ${topic} to one group again`,
+  verb: 'Redeliver them',
+  about: 'Only this group gets them, within seconds. Its offsets stay as they are.',
+  fields: [
+    {name: 'group', label: 'Group', isNeeded: true},
+    {name: 'key', label: 'Key', value: key},
+    {name: 'tags', label: 'Tags', value: tags, placeholder: 'paid || shipped'},
+    {name: 'filter', label: 'SQL condition', value: filter, placeholder: 'price > 10'},
+    {name: 'count', label: 'Number, oldest first', is: 'number', help: 'Leave it empty for all.'},
+  ],
+  change: 'message-redeliver',
+  given: {topic},
+});
+
+export const resolveTransaction = ({msgId, producerGroup, topic}, decision) => ({
   title: decision === 'commit' ? 'Commit it?' : 'Roll it back?',
   verb: decision === 'commit' ? 'Deliver the message' : 'Drop the message',
   danger: decision !== 'commit',
-  about:
-    `${one.producerGroup} has not reported the outcome of its transaction for ${one.topic}. ` +
-    (decision === 'commit' ? 'Consumers will get the message.' : 'The message will never be delivered.'),
-  command: () => ['transaction', 'resolve', one.msgId, decision],
+  about: `${producerGroup} has not reported the outcome of its transaction for ${topic}.`,
+  change: 'transaction-resolve',
+  given: {id: msgId, decision},
 });

@@ -1,15 +1,29 @@
-// Single messages: with their life, and dead letters.
+// Single messages: with their state, and dead letters.
 
 import {ask} from './ask.js';
-import * as changes from './changes.js';
+import {discardDeadLetters, redeliverMessage, resendDeadLetters, resolveTransaction} from './delivery_changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
-import {action, choice, empty, facts, groupLink, heading, lacking, section, table, tag, topicLink} from './parts.js';
-import {messageBody} from './message_parts.js';
+import {box, messageBody} from './message_parts.js';
+import {gapNotices, nothingListed, orProblem, pageLinks, problemNotice} from './paging.js';
+import {
+  action,
+  choice,
+  empty,
+  facts,
+  groupLink,
+  heading,
+  lacking,
+  section,
+  table,
+  tag,
+  topicLink,
+  unknown,
+} from './parts.js';
 import {link} from './route.js';
-import {at, bytes, count, counted} from './text.js';
-
-export {messagesPage} from './message_search.js';
+import {sendMessage} from './send_changes.js';
+import {at, bytes, count, counted, until} from './text.js';
+import {recallMessage} from './timer_changes.js';
 
 /// Saves the body as a file, whatever it holds.
 function download({msgId, body, bodyBase64}) {
@@ -21,57 +35,107 @@ function download({msgId, body, bodyBase64}) {
   URL.revokeObjectURL(file.href);
 }
 
-const states = {
-  WAITS: ['warn', 'waits'],
+const sendStates = {
+  STORED: ['good', 'stored'],
+  SCHEDULED: ['warn', 'scheduled'],
+  RECALLED: ['plain', 'recalled'],
+  OPEN: ['warn', 'open transaction'],
+  PARKED: ['bad', 'parked transaction'],
+  COMMITTED: ['good', 'committed'],
+  ROLLED_BACK: ['plain', 'rolled back'],
+  UNKNOWN: ['plain', 'unknown'],
+};
+
+const groupStates = {
+  WAITS: ['warn', 'waiting'],
+  IN_FLIGHT: ['warn', 'in flight'],
   CONSUMED: ['good', 'consumed'],
   COMES_AGAIN: ['warn', 'retrying'],
   GIVEN_UP: ['bad', 'dead letter'],
+  RESENT: ['warn', 'resent'],
+  SKIPPED: ['plain', 'skipped'],
   FILTERED: ['plain', 'filtered out'],
   OTHER_LANE: ['plain', 'in another lane'],
-  PASSED: ['', 'passed'],
+  PASSED: ['plain', 'unknown'],
+  UNKNOWN: ['plain', 'unknown'],
 };
+
+const deadLetterActions = (group, id) =>
+  h(
+    'span',
+    {class: 'actions'},
+    change('Resend', () => resendDeadLetters(group, {id})),
+    change('Discard', () => discardDeadLetters(group, {id})),
+  );
+
+function groupsOf({msgId, topic, state, message, groups, unreachable}) {
+  const actionOf = (one) => {
+    if (one.state === 'GIVEN_UP') return deadLetterActions(one.group, msgId);
+    const isOver = ['CONSUMED', 'SKIPPED', 'PASSED'].includes(one.state) && message.topic === topic;
+    return isOver && change('Redeliver', () => redeliverMessage(topic, msgId, one.group));
+  };
+  const isWaiting = ['SCHEDULED', 'OPEN', 'PARKED'].includes(state);
+  const none =
+    message.topic === topic
+      ? empty('No group consumes this topic.')
+      : empty(isWaiting ? 'No group can get it before it reaches its topic.' : 'It is not in its topic.');
+  return table({
+    label: 'Groups',
+    isStacked: true,
+    rows: groups,
+    keyOf: ({group}) => group,
+    columns: [
+      {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
+      {title: 'State', cell: (one) => tag(...(groupStates[one.state] ?? ['plain', one.state]))},
+      {
+        title: 'Details',
+        is: 'long',
+        cell: (one) => [one.state !== 'GIVEN_UP' && one.what, one.due > 0 && ['; next delivery ', until(one.due)]],
+      },
+      {title: '', cell: actionOf},
+    ],
+    nothing: unreachable.length > 0 ? unknown('groups') : none,
+  });
+}
 
 export const messagePage = {
   title: ({id}) => `Message ${id}`,
   every: 5_000,
   load: (fields) => ask('message', fields),
-  draw({message: one, moments, groups}) {
-    const {brokerName, queueId, queueOffset, topic} = one;
+  draw(life) {
+    const {message: one, topic, state, moments} = life;
+    const {brokerName, queueId, queueOffset} = one;
+    const isInTopic = one.topic === topic;
     const around = {topic, broker: brokerName, queue: queueId, offset: Math.max(queueOffset - 10, 0)};
-    const canCopy = one.body !== undefined && !one.body.includes('\n') && !topic.startsWith('%');
+    const isUndecided = state === 'OPEN' || state === 'PARKED';
     return [
       heading(
         'Message',
         h('code', null, one.msgId),
-        canCopy &&
-          change('Send a copy', () => changes.sendMessage(topic, {body: one.body, tag: one.tags, key: one.keys})),
+        life.canBeRecalled && change('Recall', () => recallMessage(life)),
+        isUndecided && change('Commit', () => resolveTransaction(life, 'commit')),
+        isUndecided && change('Roll back', () => resolveTransaction(life, 'rollback')),
+        !one.bodyProblem && change('Send a copy', () => sendMessage(topic, one)),
         !one.bodyProblem && action('Download', () => download(one)),
-        h('a', {class: 'button', href: link('messages', around)}, 'Messages around it'),
+        isInTopic && h('a', {class: 'button', href: link('messages', around)}, 'Messages around it'),
       ),
+      lacking(life.unreachable, 'states'),
       facts([
         ['Topic', topicLink(topic)],
+        ['State', [tag(...sendStates[state]), life.detail && ` ${life.detail}`]],
+        life.due > 0 && [state === 'SCHEDULED' ? 'Due' : 'Was due', at(life.due)],
+        isUndecided && ['Producers', groupLink(life.producerGroup)],
+        isUndecided && ['Checks', count(life.checks)],
+        life.nextCheck > 0 && ['Next check', until(life.nextCheck)],
         ['Stored', at(one.storeTimestamp)],
-        ['Position', `queue ${brokerName}/${queueId}, offset ${count(queueOffset)}`],
+        isInTopic && ['Position', `queue ${brokerName}/${queueId}, offset ${count(queueOffset)}`],
         ['Keys', one.keys],
         ['Tag', one.tags],
         ['Sent from', one.bornHost],
         ['Failures', one.reconsumeTimes > 0 ? counted(one.reconsumeTimes, 'time') : ''],
       ]),
       section('Body', messageBody(one)),
-      section(
-        'Consumption by group',
-        table({
-          label: 'Groups',
-          rows: groups,
-          keyOf: ({group}) => group,
-          columns: [
-            {title: 'Group', is: 'main', cell: ({group}) => groupLink(group)},
-            {title: 'State', cell: ({state}) => tag(...(states[state] ?? ['plain', state]))},
-            {title: '', is: 'wide', cell: ({what}) => what.includes('failed') && what},
-          ],
-          nothing: empty('No group consumes this topic.'),
-        }),
-      ),
+      section('Consumption by group', groupsOf(life)),
       section(
         'History',
         h(
@@ -88,73 +152,98 @@ export const messagePage = {
   },
 };
 
-const resent = (fields) => ask('dead-letters', fields);
-
 export const deadLettersPage = {
   title: ({group}) => (group ? `Dead letters of ${group}` : 'Dead letters'),
   every: 5_000,
-  async load(fields) {
-    const [all, list] = await Promise.all([ask('dead-letters'), fields.group ? resent(fields) : null]);
-    return {all: all.groups, unreachable: all.unreachable, list};
-  },
-  draw: ({all, unreachable, list}, {group}) =>
-    group
-      ? lettersOf(group, all, list)
-      : [
-          heading('Dead letters', 'Messages that exhausted their retries.'),
-          lacking(unreachable, 'dead letters'),
-          table({
-            label: 'Groups',
-            rows: all,
-            keyOf: (one) => one.group,
-            columns: [
-              {
-                title: 'Group',
-                is: 'main',
-                cell: (one) => h('a', {href: link('dead-letters', {group: one.group})}, one.group),
-              },
-              {title: 'Wait', is: 'number', cell: ({waiting}) => count(waiting)},
-              {title: 'Resent', is: 'number', cell: (one) => count(one.resent)},
-              {
-                title: '',
-                cell: (one) =>
-                  one.waiting > 0 && change('Resend', () => changes.resendDeadLetters(one.group, one.waiting)),
-              },
-            ],
-            nothing: empty('No group has dead letters.'),
-          }),
-        ],
+  load: (fields) => (fields.group ? orProblem(ask('dead-letters', fields)) : ask('dead-letters')),
+  draw: (found, fields) => (fields.group ? deadLettersOf(found, fields) : deadLetterCounts(found)),
 };
 
-function lettersOf(group, all, {messages}) {
-  const {waiting = 0, resent: again = 0} = all.find((one) => one.group === group) ?? {};
+const deadLetterCounts = ({groups, unreachable}) => [
+  heading('Dead letters', 'Messages that exhausted their retries.'),
+  lacking(unreachable, 'dead letters'),
+  table({
+    label: 'Groups',
+    rows: groups,
+    keyOf: (one) => one.group,
+    columns: [
+      {title: 'Group', is: 'main', cell: ({group}) => h('a', {href: link('dead-letters', {group})}, group)},
+      {title: 'Wait', is: 'number', cell: ({waiting}) => count(waiting)},
+      {title: 'Resent', is: 'number', cell: ({resent}) => count(resent)},
+      {title: 'Discarded', is: 'number wide', cell: ({discarded}) => count(discarded)},
+      {title: '', cell: ({group, waiting}) => waiting > 0 && change('Resend', () => resendDeadLetters(group))},
+    ],
+    nothing: unreachable.length > 0 ? unknown('dead letters') : empty('No group has dead letters.'),
+  }),
+];
+
+const deadLetterForm = (fields) =>
+  h(
+    'form',
+    {
+      class: 'search',
+      role: 'search',
+      onsubmit: (event) => {
+        event.preventDefault();
+        const typed = [...new FormData(event.target)].map(([name, value]) => [name, value.trim()]);
+        location.hash = link('dead-letters', {...fields, ...Object.fromEntries(typed), after: ''});
+      },
+    },
+    box('key', 'Key or message id', {value: fields.key ?? ''}),
+    box('tags', 'Tags', {value: fields.tags ?? '', placeholder: 'paid || shipped'}),
+    box('filter', 'SQL condition', {value: fields.filter ?? '', placeholder: 'price > 10'}),
+    h('button', {type: 'submit', class: 'main'}, 'Find'),
+  );
+
+const deadLetterColumns = (group) => [
+  {title: 'Dead since', cell: ({storeTimestamp}) => at(storeTimestamp)},
+  {
+    title: 'Message',
+    is: 'main long',
+    cell: (one) =>
+      h(
+        'a',
+        {href: link('message', {id: one.offsetMsgId, topic: one.from})},
+        one.body || `${bytes(one.bodyBytes)}, not text`,
+      ),
+  },
+  {title: 'From', cell: ({from}) => from && topicLink(from)},
+  {title: 'Keys', cell: ({keys}) => keys},
+  {
+    title: '',
+    cell: ({state, offsetMsgId}) =>
+      state === 'WAITING' ? deadLetterActions(group, offsetMsgId) : tag('plain', state.toLowerCase()),
+  },
+];
+
+function deadLettersOf(page, fields) {
+  const {group, key, tags, filter} = fields;
+  const {waiting = 0, resent, discarded} = page.counts ?? {};
+  const isFiltered = Boolean(key || tags || filter);
+  const which = isFiltered ? ' matches' : '';
   return [
     heading(
       ['Dead letters of ', groupLink(group)],
-      `${count(waiting)} waiting, ${count(again)} resent`,
-      waiting > 0 && change('Resend', () => changes.resendDeadLetters(group, waiting), 'main'),
+      page.counts &&
+        `${page.isIncomplete ? 'At least ' : ''}${count(waiting)} waiting, ${count(resent)} resent, ` +
+          `${count(discarded)} discarded`,
+      waiting > 0 && change(`Resend${which}`, () => resendDeadLetters(group, {key, tags, filter}), 'main'),
+      waiting > 0 && change(`Discard${which}`, () => discardDeadLetters(group, {key, tags, filter})),
     ),
-    choice('Which', 'resent', ['Waiting', ''], ['Including resent', 'true']),
-    table({
-      label: 'Dead letters',
-      rows: messages,
-      keyOf: ({offsetMsgId}) => offsetMsgId,
-      columns: [
-        {title: 'Dead since', cell: ({storeTimestamp}) => at(storeTimestamp)},
-        {
-          title: 'Message',
-          is: 'main long',
-          cell: (one) =>
-            h(
-              'a',
-              {href: link('message', {id: one.offsetMsgId, topic: one.topic})},
-              one.body || `${bytes(one.bodyBytes)}, not text`,
-            ),
-        },
-        {title: 'From', cell: ({from}) => from && topicLink(from)},
-        {title: 'Keys', is: 'wide', cell: ({keys}) => keys},
-      ],
-      nothing: empty('No dead letters are waiting.'),
-    }),
+    deadLetterForm(fields),
+    choice('Which', 'resent', ['Waiting', ''], ['Including resent and discarded', 'true']),
+    problemNotice(page),
+    gapNotices(page),
+    !page.problem && [
+      table({
+        label: 'Dead letters',
+        isStacked: true,
+        rows: page.messages,
+        keyOf: ({offsetMsgId}) => offsetMsgId,
+        columns: deadLetterColumns(group),
+        nothing: nothingListed(page, empty(isFiltered ? 'No dead letter matches.' : 'No dead letters are waiting.')),
+      }),
+      pageLinks(page),
+    ],
   ];
 }

@@ -1,0 +1,269 @@
+#include "runtime/admin/group_facts.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "actors/rules/group_rules.hpp"
+#include "messages/admin/group_changes.hpp"
+#include "messages/admin/group_list.hpp"
+#include "messages/admin/message_queries.hpp"
+#include "messages/codec/properties.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/codec/retry_origin.hpp"
+#include "messages/lite.hpp"
+#include "messages/names.hpp"
+#include "runtime/admin/message_cursor.hpp"
+#include "runtime/admin/scheduled_requests.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+std::string topic_behind_wait(const received_message& message) {
+  auto own = destination_of(message).value;
+  return own.empty() ? std::string{message.queue_topic()} : own;
+}
+
+group_settings stored_settings_of(const cluster_questions& cluster, const broker_info& broker,
+                                  const group_name& group) {
+  return cluster.ask_broker<group_config>(broker, get_group_config{group})
+    .settings.value_or(group_settings{});
+}
+
+stored_place stored_place_of(const received_message& message) {
+  return {{{{std::string{message.queue_topic()}}, {message.queue_id()}}, {message.queue_offset()}},
+          message.store_timestamp(),
+          property_block_of(message)};
+}
+
+get_message_progress progress_request(const group_name& group, const received_message& message) {
+  get_message_progress request{group, stored_place_of(message).position};
+  for (const std::string_view name : {property::sharding_key, lite_topic_property})
+    if (const auto value = message.property(name); !value.empty())
+      append_property(request.properties, name, value);
+  return request;
+}
+
+/// Only an operator's copy has waited without a failure.
+copy_facts facts_of_copy(copy_facts::place where, const received_message& copy) {
+  return {where, copy.store_timestamp(), copy.commit_log_offset(), copy.reconsume_times(),
+          copy.reconsume_times() == 0
+            && (where == copy_facts::place::scheduled || !copy.property(property::delay).empty())};
+}
+
+/// Searches one master for the copies of a message.
+class copy_search {
+public:
+  copy_search(const cluster_questions& cluster, const broker_info& broker, const group_name& group,
+              const received_message& message, std::vector<copy_facts>& found)
+      : cluster_(cluster), broker_(broker), group_(group), message_(message), found_(found) {}
+
+  /// In the order in which a message moves, so that one that moves meanwhile is not missed. From
+  /// the retry topic it can be scheduled again.
+  void run() {
+    add_scheduled();
+    if (add_retries()) add_scheduled();
+    add_dead_letters();
+  }
+
+private:
+  /// The newest ones decide.
+  static constexpr std::int64_t copies_max = 16;
+
+  bool is_copy(const received_message& other) const {
+    return other.msg_id() == message_.msg_id()
+           && application_topic_of(other) == application_topic_of(message_);
+  }
+
+  std::vector<received_message> stored_in(const topic_name& topic) const {
+    const auto name = std::make_shared<const std::string>(broker_.name.value);
+    const auto found = cluster_.try_broker<found_messages>(
+      broker_, cafmq::query_messages{topic, message_.msg_id(), copies_max});
+    if (!found && code_of(found.error()) == errc::topic_not_exist) return {};
+    if (!found) refuse(broker_, found.error());
+    std::vector<received_message> copies;
+    std::uint32_t at = 0;
+    for_each_record(found->records.span(), [&](const record_view& record) {
+      if (received_message one{found->records, at, name}; is_copy(one))
+        copies.push_back(std::move(one));
+      at += static_cast<std::uint32_t>(record.size);
+    });
+    return copies;
+  }
+
+  void add_scheduled() {
+    const auto is_scheduled = [&](const copy_facts& one) {
+      return one.where == copy_facts::place::scheduled;
+    };
+    found_.erase(std::remove_if(found_.begin() + first_, found_.end(), is_scheduled), found_.end());
+    message_cursor cursor{cluster_,
+                          {.topic = retry_topic_of(group_),
+                           .key = message_.msg_id(),
+                           .due = time_range{},
+                           .broker = broker_.name.value}};
+    const auto end = cursor.read({.count = copies_max}, [&](const listed_message& one) {
+      if (is_copy(one.message))
+        found_.emplace_back(facts_of_copy(copy_facts::place::scheduled, one.message)).due = one.due;
+    });
+    refuse_gaps(end.gaps);
+  }
+
+  bool add_retries() {
+    const auto copies = stored_in(retry_topic_of(group_));
+    if (copies.empty()) return false;
+    const auto settings = stored_settings_of(cluster_, broker_, group_);
+    for (const auto& one : copies) {
+      auto& added = found_.emplace_back(facts_of_copy(copy_facts::place::retry_topic, one));
+      added.progress =
+        cluster_.ask_broker<message_progress>(broker_, progress_request(group_, one));
+      added.is_skipped = was_skipped(settings, stored_place_of(one));
+    }
+    return true;
+  }
+
+  void add_dead_letters() {
+    const auto known = cluster_.ask_broker<dead_letter_queues>(broker_, get_dead_letters{group_});
+    if (known.queues.empty()) return; // reading them needs more permissions
+    for (const auto& one : stored_in(dead_letter_topic_of(group_))) {
+      auto& added = found_.emplace_back(facts_of_copy(copy_facts::place::dead_letters, one));
+      if (const auto queue =
+            std::ranges::find(known.queues, queue_id{one.queue_id()}, &dead_letter_queue::queue);
+          queue != known.queues.end())
+        added.decision = state_in(*queue, {one.queue_offset()});
+    }
+  }
+
+  const cluster_questions& cluster_;
+  const broker_info& broker_;
+  const group_name& group_;
+  const received_message& message_;
+  std::vector<copy_facts>& found_;
+  std::ptrdiff_t first_ = std::ssize(found_); ///< of this master's
+};
+
+struct message_readers {
+  const cluster_questions& cluster;
+  const std::vector<broker_info>& masters;
+  const broker_info& broker; ///< that has the message
+  const received_message& message;
+
+  /// The progress was read before, so a copy that a failure has made since is found.
+  void complete(const group_summary& group, group_facts& facts) const {
+    const auto settings_of = [&](const group_name& one) {
+      return stored_settings_of(cluster, broker, one);
+    };
+    facts.copies = copies_of(cluster, masters, group.group, message);
+    const auto was_handed_over = [&](const group_name& parent) {
+      return std::ranges::any_of(
+        parent == group.group ? facts.copies : copies_of(cluster, masters, parent, message),
+        [](const copy_facts& one) {
+          return one.where == copy_facts::place::retry_topic && !one.is_resent;
+        });
+    };
+    facts.is_lane = lane_in(settings_of(group.group)).has_value();
+    facts.excluded = exclusion_of(group, stored_place_of(message), settings_of, was_handed_over);
+  }
+
+  /// There can be thousands of groups. One without offsets may be a broadcasting one.
+  std::map<group_name, group_facts> find(const std::vector<group_summary>& groups) const {
+    const auto is_its_topic = [&](const auto& one) {
+      return one.topic.value == message.queue_topic();
+    };
+    std::vector<const group_summary*> asked;
+    std::vector<get_message_progress> requests;
+    for (const auto& one : groups)
+      if (std::ranges::any_of(one.subscriptions, is_its_topic)
+          || std::ranges::any_of(one.topics, is_its_topic)
+          || (one.topics.empty() && one.members == 0)) {
+        asked.push_back(&one);
+        requests.push_back(progress_request(one.group, message));
+      }
+    const auto responses = cluster.ask_many<message_progress>(broker, requests);
+    std::map<group_name, group_facts> found;
+    for (std::size_t i = 0; i < asked.size(); ++i) {
+      const auto& group = *asked[i];
+      const auto& progress = responses[i];
+      const bool subscribes = std::ranges::any_of(group.subscriptions, is_its_topic);
+      if (progress && (subscribes || progress->has_offset || progress->broadcast.members > 0))
+        found[group.group] = {group.group, *progress};
+      else if (!progress && code_of(progress.error()) != errc::group_not_exist
+               && (subscribes || !group.topics.empty()))
+        found[group.group] = {.group = group.group, .problem = sentence(progress.error())};
+    }
+    return found;
+  }
+};
+
+template <class Action>
+void note_problem(group_facts& facts, Action action) {
+  try {
+    if (facts.problem.empty()) action();
+  } catch (const refused& end) {
+    facts.problem = end.why.sentence;
+  }
+}
+
+} // namespace
+
+topic_name application_topic_of(const received_message& message) {
+  const auto topic = topic_behind_wait(message);
+  const auto origin = message.property(property::retry_topic);
+  return {has_trusted_origin(topic) && !origin.empty() ? std::string{origin} : topic};
+}
+
+std::string property_block_of(const received_message& message) {
+  std::string block;
+  for (const auto& [name, value] : message.properties())
+    append_property(block, name, value);
+  return block;
+}
+
+group_name owner_of_copy(const received_message& message) {
+  const auto topic = topic_behind_wait(message);
+  for (const auto prefix : {retry_topic_prefix, dead_letter_topic_prefix})
+    if (topic.starts_with(prefix)) return {topic.substr(prefix.size())};
+  return {};
+}
+
+std::vector<copy_facts> copies_of(const cluster_questions& cluster,
+                                  const std::vector<broker_info>& masters, const group_name& group,
+                                  const received_message& message) {
+  std::vector<copy_facts> found;
+  for (const auto& broker : masters)
+    copy_search{cluster, broker, group, message, found}.run();
+  return found;
+}
+
+std::vector<group_facts> group_facts_of(const cluster_questions& cluster,
+                                        const std::vector<broker_info>& masters,
+                                        const received_message& message) {
+  if (const auto owner = owner_of_copy(message); !owner.value.empty()) {
+    group_facts facts{owner};
+    note_problem(facts, [&] { facts.copies = copies_of(cluster, masters, owner, message); });
+    return {std::move(facts)};
+  }
+  const auto broker = cluster.masters({.broker = message.broker()}).front();
+  const message_readers readers{cluster, masters, broker, message};
+  auto groups = cluster.ask_broker<group_list>(broker, list_groups{true}).groups;
+  std::erase_if(groups, [](const group_summary& one) { return !one.consumers; });
+  auto found = readers.find(groups);
+  std::set<group_name> closed_lanes; // they keep no offsets
+  for (auto& entry : found)
+    note_problem(entry.second, [&] {
+      const auto settings = stored_settings_of(cluster, broker, entry.first);
+      if (const auto lane = closed_lane_of(entry.first, settings, stored_place_of(message)))
+        closed_lanes.insert(*lane);
+    });
+  for (const auto& lane : closed_lanes)
+    found[lane] = {lane, message_progress{delivery_stage::finished}};
+  std::vector<group_facts> all;
+  for (const auto& group : groups)
+    if (auto entry = found.extract(group.group)) {
+      auto& facts = all.emplace_back(std::move(entry.mapped()));
+      note_problem(facts, [&] { readers.complete(group, facts); });
+    }
+  return all;
+}
+
+} // namespace cafmq::administration

@@ -1,0 +1,292 @@
+#include "runtime/admin/redelivery.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "actors/rules/name_rules.hpp"
+#include "messages/codec/record.hpp"
+#include "messages/consuming.hpp"
+#include "messages/groups.hpp"
+#include "messages/names.hpp"
+#include "messages/send_receipt.hpp"
+#include "runtime/admin/group_facts.hpp"
+#include "runtime/admin/message_questions.hpp"
+#include "runtime/admin/topic_questions.hpp"
+
+namespace cafmq::administration {
+
+namespace {
+
+/// In a compacted topic, an old value must not replace the newer one that the group gets.
+class superseded_check {
+public:
+  explicit superseded_check(const cluster_questions& cluster) : cluster_(cluster) {}
+
+  bool operator()(const received_message& message) {
+    const auto topic = application_topic_of(message);
+    if (is_dead_letter_topic(topic) || message.keys().empty()) return false;
+    if (!is_compacted_.contains(topic))
+      is_compacted_[topic] = is_compacted_anywhere(cluster_, topic);
+    if (!is_compacted_[topic]) return false;
+    // Without any, the key was deleted, and its tombstone has expired.
+    const auto newest = newest_of_key(cluster_, topic, std::string{message.keys()});
+    return !newest
+           || newest->message.property(property::unique_key)
+                != message.property(property::unique_key);
+  }
+
+private:
+  const cluster_questions& cluster_;
+  std::map<topic_name, bool> is_compacted_;
+};
+
+void append_offset(std::vector<settled_range>& ranges, queue_id queue, queue_offset offset,
+                   bool is_discarded) {
+  if (!ranges.empty() && ranges.back().end == offset && ranges.back().is_discarded == is_discarded)
+    ranges.back().end = offset + 1;
+  else
+    ranges.push_back({queue, offset, offset + 1, is_discarded});
+}
+
+void add_chosen(chosen_messages& to, const received_message& message, bool is_discarded) {
+  const message_queue queue{
+    {std::string{message.queue_topic()}}, {message.broker()}, {message.queue_id()}};
+  append_offset(to.ranges[queue], queue.id, {message.queue_offset()}, is_discarded);
+}
+
+/// Ids come in any order, and can repeat.
+void sort_chosen(chosen_messages& chosen) {
+  for (auto& [queue, ranges] : chosen.ranges) {
+    dead_letter_queue sorted{queue.id, {{0}, {INT64_MAX}}};
+    add_ranges(sorted, ranges, {});
+    ranges = std::move(sorted.settled);
+  }
+}
+
+void add_new_gaps(std::vector<list_gap>& to, const std::vector<list_gap>& more) {
+  for (const auto& gap : more)
+    if (std::ranges::count(to, gap.problem, &list_gap::problem) == 0) to.push_back(gap);
+}
+
+bool visit_with_id(const cluster_questions& cluster, const topic_name& topic, const std::string& id,
+                   std::vector<list_gap>& gaps, const message_cursor::visitor& visit) {
+  const auto spellings = spellings_of_id(id);
+  for (const auto& one : spellings) {
+    if (one.empty()) return false;
+    const auto has_id = [&](const received_message& message) { return message.msg_id() == one; };
+    const auto end =
+      message_cursor{cluster, {.topic = topic, .key = one, .accepts = has_id}}.read({}, visit);
+    add_new_gaps(gaps, end.gaps);
+    if (end.count > 0) return true;
+  }
+  listed_message found;
+  try {
+    found.message = view_message(cluster, id, topic);
+  } catch (const refused& end) {
+    if (end.why.code == errc::message_not_found) return false;
+    throw;
+  }
+  if (found.message.queue_topic() != topic.value) return false;
+  visit(found);
+  return true;
+}
+
+void check_choice(const message_choice& choice) {
+  if (!choice.ids.empty() && (choice.has_conditions() || choice.count_max != INT64_MAX))
+    refuse(errc::invalid_parameter, "name either ids, or conditions and a count");
+}
+
+/// Those in the retry topic may be finished by pops. It is a superset.
+std::set<std::string> ids_of_retries(const cluster_questions& cluster, const group_name& group,
+                                     const std::vector<broker_info>& masters) {
+  std::set<std::string> ids;
+  const auto note = [&](const received_message& one) {
+    ids.insert(one.msg_id());
+    return false;
+  };
+  const auto topic = retry_topic_of(group);
+  const auto ignore = [](const listed_message&) {};
+  try {
+    message_cursor{cluster, {.topic = topic, .due = time_range{}, .accepts = note}}.read({},
+                                                                                         ignore);
+    message_query unread{.topic = topic, .accepts = note};
+    for (const auto& broker : masters)
+      for (const auto& one :
+           cluster.ask_broker<committed_offsets>(broker, fetch_offsets{group, {{topic, {0}}}})
+             .positions)
+        unread.first_offsets[{topic, broker.name, one.queue.id}] = one.offset.value;
+    message_cursor{cluster, std::move(unread)}.read({}, ignore);
+  } catch (const refused& end) {
+    if (end.why.code != errc::topic_not_exist) throw;
+  }
+  return ids;
+}
+
+/// Sends the messages of one queue, and records the dead letters among them.
+class queue_redelivery {
+public:
+  queue_redelivery(const cluster_questions& cluster, const group_name& group,
+                   const message_queue& queue, redelivery_counts& counts)
+      : cluster_(cluster), group_(group), queue_(queue), counts_(counts),
+        broker_(cluster.masters({.broker = queue.broker.value}).front()) {}
+
+  void run(const std::vector<settled_range>& ranges) {
+    try {
+      for (const auto& range : ranges)
+        if (!range.is_discarded) send(range);
+    } catch (const refused&) {
+      record_sent();
+      throw;
+    }
+    record_sent();
+    std::vector<settled_range> discarded;
+    std::ranges::copy_if(ranges, std::back_inserter(discarded), &settled_range::is_discarded);
+    counts_.discarded += settle(std::move(discarded));
+  }
+
+private:
+  static constexpr std::int32_t step = 100;
+
+  void send(const settled_range& range) {
+    constexpr std::int32_t shortest_delay = 1;
+    pull_messages pull;
+    pull.group.value = tools_group;
+    pull.client.value = cluster_.core().id();
+    pull.topic = queue_.topic;
+    pull.queue = queue_.id;
+    for (pull.from = range.from; pull.from < range.end;) {
+      pull.count_max =
+        static_cast<std::int32_t>(std::min<std::int64_t>(range.end - pull.from, step));
+      const auto found = cluster_.ask_broker<pulled_messages>(broker_, pull);
+      if (found.next <= pull.from) return;
+      pull.from = found.next;
+      const auto* next = found.records.data();
+      for_each_record(found.records.span(), [&](const record_view& record) {
+        const auto* const start = std::exchange(next, next + record.size);
+        if (record.offset >= range.end) return;
+        cluster_.ask_broker<send_receipt>(
+          broker_, return_messages{group_, byte_block{{start, next}}, 0, shortest_delay, -1});
+        append_offset(sent_, queue_.id, record.offset, false);
+        if (++counts_.sent % step == 0) record_sent();
+      });
+    }
+  }
+
+  void record_sent() { settle(std::exchange(sent_, {})); }
+
+  std::int64_t settle(std::vector<settled_range> ranges) const {
+    if (ranges.empty() || !is_dead_letter_topic(queue_.topic)) return 0;
+    return cluster_
+      .ask_broker<dead_letters_settled>(broker_, settle_dead_letters{group_, std::move(ranges)})
+      .count;
+  }
+
+  const cluster_questions& cluster_;
+  const group_name& group_;
+  const message_queue& queue_;
+  redelivery_counts& counts_;
+  broker_info broker_;
+  std::vector<settled_range> sent_; ///< and not recorded yet
+};
+
+} // namespace
+
+bool message_choice::has_conditions() const {
+  return !key.empty() || !tags.empty() || !sql.empty() || stored.begin > 0
+         || stored.end < INT64_MAX;
+}
+
+message_query message_choice::applied_to(message_query query) const {
+  query.key = key;
+  query.tags = tags;
+  query.sql = sql;
+  query.stored = stored;
+  return query;
+}
+
+std::int64_t size_of(const std::vector<settled_range>& ranges, bool is_discarded) {
+  std::int64_t count = 0;
+  for (const auto& one : ranges)
+    if (one.is_discarded == is_discarded) count += one.end - one.from;
+  return count;
+}
+
+bool visit_dead_letters_with_id(const cluster_questions& cluster, const dead_letter_index& index,
+                                const std::string& id, std::vector<list_gap>& gaps,
+                                const message_cursor::visitor& visit) {
+  const bool is_found =
+    !index.queues.empty()
+    && visit_with_id(cluster, dead_letter_topic_of(index.group), id, gaps, visit);
+  index.add_gaps(gaps);
+  return is_found;
+}
+
+chosen_messages choose_dead_letters(const cluster_questions& cluster,
+                                    const dead_letter_index& index, const message_choice& choice,
+                                    bool discards) {
+  check_choice(choice);
+  chosen_messages chosen;
+  superseded_check is_superseded{cluster};
+  const auto take = [&](const listed_message& one) {
+    if (index.state_of(one.message) == dead_letter_state::waiting)
+      add_chosen(chosen, one.message, discards || is_superseded(one.message));
+    else
+      ++chosen.passed_over;
+  };
+  for (const auto& id : choice.ids)
+    if (!visit_dead_letters_with_id(cluster, index, id, chosen.gaps, take))
+      refuse_not_found("group " + index.group.value + " has no dead letter " + id,
+                       unreachable_in(chosen.gaps));
+  if (discards && choice.ids.empty() && !choice.has_conditions() && choice.count_max == INT64_MAX) {
+    for (const auto& [name, queue] : index.queues) { // also corrupt ones, which no list has
+      auto from = std::max(queue.passed, queue.bounds.min);
+      for (const auto& one : queue.settled) {
+        if (from < one.from) chosen.ranges[name].push_back({name.id, from, one.from, true});
+        from = std::max(from, one.end);
+      }
+      if (from < queue.bounds.max)
+        chosen.ranges[name].push_back({name.id, from, queue.bounds.max, true});
+    }
+    index.add_gaps(chosen.gaps);
+  } else if (choice.ids.empty()) {
+    chosen.gaps =
+      index.read(cluster, choice.applied_to(index.query(false)), {.count = choice.count_max}, take)
+        .gaps;
+  }
+  sort_chosen(chosen);
+  return chosen;
+}
+
+chosen_messages choose_messages(const cluster_questions& cluster, const topic_name& topic,
+                                const group_name& group, const message_choice& choice) {
+  check_choice(choice);
+  chosen_messages chosen;
+  superseded_check is_superseded{cluster};
+  const auto masters = cluster.find_masters().there;
+  const auto retried = ids_of_retries(cluster, group, masters);
+  const auto take = [&](const listed_message& one) {
+    if (retried.contains(one.message.msg_id())
+        && std::ranges::any_of(copies_of(cluster, masters, group, one.message), is_pending))
+      ++chosen.passed_over;
+    else
+      add_chosen(chosen, one.message, is_superseded(one.message));
+  };
+  for (const auto& id : choice.ids)
+    if (!visit_with_id(cluster, topic, id, chosen.gaps, take))
+      refuse_not_found("topic " + topic.value + " has no message with the id " + id,
+                       unreachable_in(chosen.gaps));
+  if (choice.ids.empty())
+    chosen.gaps = message_cursor{cluster, choice.applied_to({topic})}
+                    .read({.count = choice.count_max}, take)
+                    .gaps;
+  sort_chosen(chosen);
+  return chosen;
+}
+
+void redeliver(const cluster_questions& cluster, const group_name& group,
+               const message_queue& queue, const std::vector<settled_range>& ranges,
+               redelivery_counts& counts) {
+  queue_redelivery{cluster, group, queue, counts}.run(ranges);
+}
+
+} // namespace cafmq::administration
