@@ -362,11 +362,9 @@ std::string show_group(page_ground& ground, const page_request& request) {
   auto& cluster = ground.watch.cluster();
   const auto group = value_of(cluster.describe_group({request.field("group")}));
   const auto now = system_wall_clock()();
-  json_line line;
-  if (group.summary.consumers && group.unreachable.empty())
-    if (const auto settings = cluster.settings(group.summary.group))
-      line.flag("isPaused", !settings->consume_enable).number("retries", settings->retry_times_max);
-  return line.number("at", now)
+  return json_line{}
+    .flag("isPaused", group.is_paused)
+    .number("at", now)
     .raw("group", json_of(group, now))
     .raw("lags", array_of(ground.watch.lags(group.summary.group, request.number_or("since", 0)),
                           [](const lag_moment& one) {

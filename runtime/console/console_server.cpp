@@ -17,6 +17,7 @@
 #include "config/tls_settings.hpp"
 #include "runtime/console/cluster_users.hpp"
 #include "runtime/console/console_access.hpp"
+#include "runtime/console/group_pages.hpp"
 #include "runtime/console/guarded_server.hpp"
 #include "runtime/console/page_files.hpp"
 #include "runtime/console/pages.hpp"
@@ -41,8 +42,8 @@ constexpr const char* json = "application/json";
 constexpr const char* plain_text = "text/plain; charset=utf-8";
 constexpr const char* basic_challenge = R"(Basic realm="CafMQ", charset="UTF-8")";
 /// They start a process, or hold the bodies of messages.
-constexpr std::string_view costly_pages[] = {"run",     "plan",         "apply",     "messages",
-                                             "message", "dead-letters", "topic-size"};
+constexpr std::string_view costly_pages[] = {
+  "run", "plan", "apply", "messages", "message", "dead-letters", "topic-size", "transactions"};
 constexpr std::chrono::seconds slot_patience{5};
 
 /// Always true: it was refused.
@@ -106,6 +107,7 @@ struct console_server::inside {
   explicit inside(const settings& own)
       : values(own), access(own), server(identity_of(own)), ready(own.broker),
         looks(cluster_pages()), changing(changes()) {
+    std::ranges::copy(group_pages(), std::back_inserter(looks));
     std::ranges::copy(message_pages(), std::back_inserter(looks));
     std::ranges::copy(waiting_pages(), std::back_inserter(looks));
   }

@@ -232,6 +232,7 @@ std::string json_of(const waiting_transaction& one) {
     .number("since", one.facts.since)
     .number("checks", one.facts.checks);
   if (!one.is_parked) line.number("nextCheck", one.facts.next_check);
+  if (one.message.store_size() > 0) line.text("keys", one.message.keys());
   return line.str();
 }
 
@@ -239,7 +240,8 @@ std::string json_of(const dead_letter_count& count) {
   return json_line{}
     .text("group", count.group.value)
     .number("waiting", count.waiting)
-    .number("resent", count.all - count.waiting)
+    .number("resent", count.resent())
+    .number("discarded", count.discarded)
     .str();
 }
 

@@ -8,7 +8,21 @@ import {h} from './draw.js';
 import {settingText} from './group_changes.js';
 import {laneTable} from './lanes.js';
 import {messageBody} from './message_parts.js';
-import {empty, figures, filter, groupLink, heading, lacking, pager, section, table, tag, topicLink} from './parts.js';
+import {
+  empty,
+  figures,
+  filter,
+  groupLink,
+  heading,
+  lacking,
+  pager,
+  section,
+  table,
+  tag,
+  topicLink,
+  totalText,
+  unknown,
+} from './parts.js';
 import {link} from './route.js';
 import {age, at, count, counted, duration, lagText} from './text.js';
 
@@ -19,11 +33,20 @@ function stateOf(one) {
   return one.memberCount === 0 ? h('span', {class: 'soft'}, 'unused') : tag('good', 'ok');
 }
 
+const noGroup = (like) =>
+  like
+    ? empty(`No group has “${like}” in its name.`)
+    : empty(
+        'There is no group yet.',
+        'A group is created when its first member joins: ',
+        h('code', null, 'cafmq consume TOPIC --group NAME --from first'),
+      );
+
 export const groupsPage = {
   title: () => 'Groups',
   load: (fields) => ask('groups', fields),
   draw: ({total, groups, unreachable}, {like}) => [
-    heading('Groups', counted(total, 'group'), change('New group', changes.createGroup)),
+    heading('Groups', totalText(total, 'group', unreachable), change('New group', changes.createGroup)),
     lacking(unreachable, 'groups and their lag'),
     h('div', {class: 'tools'}, filter('Find a group')),
     table({
@@ -45,15 +68,7 @@ export const groupsPage = {
               : [subscriptions, model === 'broadcasting' && ' (broadcasting)'],
         },
       ],
-      nothing: like
-        ? empty(`No group has “${like}” in its name.`)
-        : unreachable.length > 0
-          ? empty('The groups are unknown while a broker does not respond.')
-          : empty(
-              'There is no group yet.',
-              'A group is created when its first member joins: ',
-              h('code', null, 'cafmq consume TOPIC --group NAME --from first'),
-            ),
+      nothing: unreachable.length > 0 ? unknown('groups') : noGroup(like),
     }),
     pager(total, 'groups'),
   ],

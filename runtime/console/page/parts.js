@@ -176,7 +176,7 @@ export const choice = (label, field, ...list) =>
       h(
         'a',
         {
-          href: linkHere({[field]: value, from: ''}),
+          href: linkHere({[field]: value, from: '', after: ''}),
           'aria-current': (here().fields[field] ?? '') === value ? 'true' : null,
         },
         text,

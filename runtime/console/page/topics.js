@@ -5,15 +5,41 @@ import * as changes from './changes.js';
 import {flows} from './charts.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
-import {choice, empty, figures, filter, groupLink, heading, pager, section, table, tag, topicLink} from './parts.js';
+import {
+  choice,
+  empty,
+  figures,
+  filter,
+  groupLink,
+  heading,
+  pager,
+  section,
+  table,
+  tag,
+  topicLink,
+  totalText,
+  unknown,
+} from './parts.js';
 import {link} from './route.js';
 import {age, ago, bytes, count, counted, rate, lagText} from './text.js';
+
+function noTopic(like, all) {
+  if (like) return empty(`No topic has “${like}” in its name.`);
+  return all ? empty('There is no topic.') : empty('There is no topic yet.', 'A topic holds messages of one kind.');
+}
 
 export const topicsPage = {
   title: () => 'Topics',
   load: (fields) => ask('topics', fields),
-  draw: ({total, topics}, {like, all}) => [
-    heading('Topics', counted(total, 'topic'), change('New topic', changes.createTopic, 'main')),
+  draw: ({total, topics, unreachable}, {like, all}) => [
+    heading('Topics', totalText(total, 'topic', unreachable), change('New topic', changes.createTopic, 'main')),
+    unreachable.map((problem) =>
+      h(
+        'p',
+        {class: 'notice bad', key: problem},
+        `${problem}; its traffic is unknown, and topics that only it has may be missing.`,
+      ),
+    ),
     h(
       'div',
       {class: 'tools'},
@@ -26,9 +52,9 @@ export const topicsPage = {
       keyOf: ({topic}) => topic,
       columns: [
         {title: 'Topic', is: 'main', sort: '', cell: ({topic}) => topicLink(topic)},
-        {title: 'In/s', is: 'number', sort: 'in', cell: (one) => rate(one.in)},
-        {title: 'Out/s', is: 'number', sort: 'out', cell: (one) => rate(one.out)},
-        {title: 'Queues', is: 'number', sort: 'queues', cell: (one) => count(one.queues)},
+        {title: 'In/s', is: 'number', sort: 'in', cell: (one) => (one.brokers > 0 ? rate(one.in) : '–')},
+        {title: 'Out/s', is: 'number', sort: 'out', cell: (one) => (one.brokers > 0 ? rate(one.out) : '–')},
+        {title: 'Queues', is: 'number', sort: 'queues', cell: (one) => (one.brokers > 0 ? count(one.queues) : '–')},
         {title: 'Brokers', is: 'number wide', cell: (one) => count(one.brokers)},
         {
           title: '',
@@ -36,11 +62,7 @@ export const topicsPage = {
           cell: (one) => one.missingBrokers > 0 && tag('bad', counted(one.missingBrokers, 'broker') + ' missing'),
         },
       ],
-      nothing: like
-        ? empty(`No topic has “${like}” in its name.`)
-        : all
-          ? empty('There is no topic.')
-          : empty('There is no topic yet.', 'A topic holds messages of one kind. Create one with the button above.'),
+      nothing: unreachable.length > 0 ? unknown('topics') : noTopic(like, all),
     }),
     pager(total, 'topics'),
   ],
@@ -80,7 +102,10 @@ const sizeLimits = (rows) =>
         {title: 'Size', is: 'number', cell: (row) => countedBytes(row.bytes)},
         {title: 'Not consumed', is: 'number', cell: (row) => countedBytes(row.unconsumedBytes)},
         {title: 'Limit', is: 'number', cell: (row) => bytes(row.limitBytes)},
-        {title: 'At the limit', cell: (row) => (row.expiresOldest ? 'the oldest messages expire' : 'sends are refused')},
+        {
+          title: 'At the limit',
+          cell: (row) => (row.expiresOldest ? 'the oldest messages expire' : 'sends are refused'),
+        },
       ],
     }),
   );
@@ -113,6 +138,8 @@ export const topicPage = {
         ['Size', sizeText(one.size)],
         ['Size limit', one.sizeLimits.length > 0 ? bytes(totalLimit(one)) : isWhole ? 'none' : 'unknown'],
         ['Deduplication', one.deduplicationWindows.join(', ') || 'unknown'],
+        ['Type', one.types.join(', ') || 'unknown'],
+        ['Retention', one.retentions.join(', ') || 'unknown'],
         ['Newest', ago(latest)],
         ['Queues', partial(one.queues.length)],
       ),
