@@ -9,7 +9,7 @@
 
 namespace cafmq::web {
 
-/// Limits the commands and message searches that run at once, because they share the node's memory.
+/// Limits the changes and message searches that run at once, because they share the node's memory.
 /// One user gets only half of the slots. Thread-safe.
 class work_slots {
 public:

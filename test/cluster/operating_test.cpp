@@ -172,7 +172,7 @@ TEST_CASE_FIXTURE(two_brokers, "changes: a command says how many unread messages
               "7 unread messages on broker-a are older"));
   CHECK(warns({"topic", "update", "pay", "--perm", "w"},
               "7 unread messages will be unreadable: 7 of group billing"));
-  CHECK(warns({"group", "delete", "billing"}, "before 7 unread messages"));
+  CHECK(warns({"group", "delete", "billing"}, "7 unread messages and retries will no longer wait"));
   CHECK(warns({"topic", "delete", "pay"}, "9 unread messages will be deleted"));
 }
 

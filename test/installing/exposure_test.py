@@ -55,9 +55,12 @@ class Stranger:
                             | {one: f"{CURL} {one}/api/messages?topic=orders" for one in self.consoles})
 
     def deletions(self):
-        change = shlex.quote(json.dumps({"command": ["topic", "delete", "orders", "--yes"]}))
-        return (self.with_clients("topic delete orders --yes")
-                | {one: f"{CURL} -H 'X-CafMQ: 1' --json {change} {one}/api/run" for one in self.consoles})
+        change = json.dumps({"change": "topic-delete", "fields": {"topic": "orders"}})
+        post = f"{CURL} -H 'X-CafMQ: 1' --json"
+        with_approval = shlex.quote(f"s/^{{/{change[:-1]},/")  # the response to the plan has it
+        return self.with_clients("topic delete orders --yes") | {
+            one: "sh -c " + shlex.quote(f"{post} {shlex.quote(change)} {one}/api/plan | sed {with_approval} | {post} @- {one}/api/apply")
+            for one in self.consoles}
 
     def scrape(self, token=""):
         return self.attempt({one: f"{CURL} {token and f'--oauth2-bearer {token}'} {one}/metrics" for one in self.consoles})

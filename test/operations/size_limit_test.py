@@ -115,7 +115,8 @@ def test_delayed_messages_count_and_leave_the_disk_with_their_topic(cluster):
     cluster.cafmq("topic update orders --size-limit none")
     send(cluster, "orders", 20_000, "--delay", "2d", "--mode", "async")
     assert usage(cluster, "orders")["topicBytes"] > 20 * MIB and segments() > 20
-    assert "at least 100 delayed or undecided transactional messages will be deleted" in cluster.run("topic delete orders").stderr
+    (loss,) = cluster.ask("topic delete orders")[0]["plan"]["losses"]
+    assert loss["kind"] == "pending" and (loss["count"] > 20_000 or (loss["accuracy"] == "at-least" and loss["count"] > 0))
     wait_for(lambda: segments() <= 4, "the deletion of segments")
     assert sum(one.stat().st_size for one in cluster.folder.glob("store/**/retained/*")) < MIB
     assert cluster.cafmq("consume bills --group audit --from first --count 1") == "unread\n"

@@ -361,19 +361,22 @@ class Checks:
         locks = LOCKS | {"mqSet": [{"topic": "scratch" + "n" * KIB, "brokerName": "broker-a", "queueId": 0}]}
         expect(b"nnn" not in self.ask(self.remoting(), 41, {}, json.dumps(locks).encode())["body"], "a lock of a long name")
 
-    def console_commands(self) -> None:
-        """A user without any policy runs commands that need much memory, and more at once than the console allows."""
-        def run(line: str) -> str:
+    def console_changes(self) -> None:
+        """A user without any policy sends the largest messages that the console takes, several at once."""
+        def post(page: str, body: dict[str, object]) -> dict[str, object]:
             browser = http.client.HTTPConnection("127.0.0.1", CONSOLE, timeout=60)
             login = base64.b64encode(f"nobody:{SECRET}".encode()).decode()
-            browser.request("POST", "/api/run", json.dumps({"command": line.split()}), {"Authorization": f"Basic {login}", "X-CafMQ": "1"})
-            return browser.getresponse().read().decode()
+            browser.request("POST", f"/api/{page}", json.dumps(body), {"Authorization": f"Basic {login}", "X-CafMQ": "1"})
+            return dict(json.load(browser.getresponse()))
 
-        for options in (f"--count 1 --size {2_000 * MIB}", f"--count 100000 --batch 100000 --size {MIB}"):
-            expect("limit of 96 MiB" in (got := run(f"produce orders {options}")), got)
+        def send(size: int) -> str:
+            change: dict[str, object] = {"change": "send", "fields": {"topic": "orders", "body": "x" * size}}
+            shown = post("plan", change)
+            return json.dumps(post("apply", change | {"approval": shown["approval"]}) if "plan" in shown else shown)
+
         with ThreadPoolExecutor() as pool:
-            results = list(pool.map(run, ["produce orders --count 9 --rate 1 --mode oneway"] * 3))
-        expect(sum("limit of 4 commands" in one for one in results) == 1, results)
+            results = list(pool.map(send, [1, 3 * MIB, 7 * MIB] * 2))
+        expect(all('"problem"' in one or '"not-done"' in one for one in results), results)
 
     def open_files(self) -> None:
         """A stranger opens more connections than the proxy has files."""
@@ -464,7 +467,7 @@ def checks(private_network: None) -> Iterator[Checks]:
 @pytest.mark.parametrize("step", [
     Checks.header_fields, Checks.bodies, Checks.native_requests, Checks.products, Checks.grpc_fields, Checks.incomplete_requests,
     Checks.small_requests_for_much_work, Checks.many_readers, Checks.redeliveries, Checks.remote_proxy, Checks.proxied_memberships,
-    Checks.many_connections, Checks.connections_of_one_user, Checks.stored_names, Checks.console_commands, Checks.open_files,
+    Checks.many_connections, Checks.connections_of_one_user, Checks.stored_names, Checks.console_changes, Checks.open_files,
     Checks.long_search])
 def test_limit(checks: Checks, step: Callable[[Checks], None]) -> None:
     cluster, node = checks.cluster, checks.cluster.nodes["node"]

@@ -319,6 +319,24 @@ TEST_CASE("M11 consuming: a confirmed reset survives a broker that ends at once"
   }
 }
 
+TEST_CASE("consuming: a reset whose condition does not hold moves no queue") {
+  consuming_stage s;
+  s.send_many("orders", 40);
+  REQUIRE(reset(s, "billing", 5));
+  const local_queue first{{"orders"}, {0}}, second{{"orders"}, {1}};
+  const auto skip_if = [&](std::int64_t min, std::int64_t max) {
+    return s.system.ask<offsets_committed>(s.broker(),
+                                           reset_offsets{{"billing"},
+                                                         {{first, {7}}, {second, {7}}},
+                                                         {{second, {min}, queue_offset{max}}}});
+  };
+  CHECK(code_of(skip_if(3, 4).error()) == errc::invalid_parameter);
+  CHECK(code_of(skip_if(6, 7).error()) == errc::invalid_parameter);
+  CHECK(s.committed("billing").at(0) == 5);
+  CHECK(skip_if(5, 5));
+  CHECK(s.committed("billing").at(0) == 7);
+}
+
 TEST_CASE("M11 consuming: a frozen member cannot undo where an operator has moved its group") {
   consuming_stage s;
   auto hanging = std::make_shared<listener_script>();

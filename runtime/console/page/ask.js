@@ -62,9 +62,3 @@ export const planChange = (change, fields) => post('plan', {change, fields});
 
 /// {plan, approval, result, text, link}. Without `result` the plan was outdated, and nothing was changed.
 export const applyChange = (change, fields, approval) => post('apply', {change, fields, approval});
-
-/// Runs one of the program's commands: {code, output, errors}.
-export const run = (command, input = '') => post('run', {command, input});
-
-/// Changes users and what they may do, on every broker: {problems}. `code`: as RocketMQ's tools.
-export const changeAccess = (change) => post('access', change);

@@ -1,6 +1,6 @@
 // The dialog before a change: it shows the plan, and applies only the plan that it has shown.
 
-import {applyChange, planChange, run} from './ask.js';
+import {applyChange, planChange} from './ask.js';
 import {draw, h} from './draw.js';
 import {action} from './parts.js';
 import {planView} from './plan.js';
@@ -65,7 +65,7 @@ export function askFirst(question) {
   const state = {question, values, problem: '', isBusy: false, showsAll: false, shown: null, askedFor: ''};
   const describe = (close, redraw) => {
     Object.assign(state, {close, redraw});
-    if (question.change) planSoon(state);
+    planSoon(state);
     return formOf(state);
   };
   state.dialog = openDialog(question.title, describe, () => state.isApplying);
@@ -112,7 +112,7 @@ function formOf(state) {
     question.about && h('p', null, question.about),
     fields.filter(({isRare}) => state.showsAll || !isRare).map((field) => fieldOf(field, values, redraw)),
     rare && !state.showsAll && h('p', {key: 'more'}, action('More options', showAll)),
-    question.change && h('div', {key: 'plan', class: 'plan', 'aria-live': 'polite'}, planPlace(state)),
+    h('div', {key: 'plan', class: 'plan', 'aria-live': 'polite'}, planPlace(state)),
     problem && h('pre', {key: 'problem', class: 'problem', role: 'alert'}, problem),
     h(
       'footer',
@@ -158,8 +158,7 @@ async function submit(state) {
   Object.assign(state, {isBusy: true, problem: ''});
   state.redraw();
   try {
-    if (!state.question.change) await runCommand(state);
-    else if (await isApproved(state)) await apply(state);
+    if (await isApproved(state)) await apply(state);
   } catch (problem) {
     state.problem = problem.message;
   }
@@ -198,26 +197,9 @@ async function apply(state) {
     throw new Error(report);
   }
   tell(report, {link: answer.link});
-  finish(state, fields);
-}
-
-function finish(state, fields) {
   if (!state.dialog.open) return;
   state.close();
   state.question.then?.(fields);
-}
-
-async function runCommand(state) {
-  const {question, values} = state;
-  if (question.carryOut) {
-    tell(await question.carryOut(values));
-  } else {
-    const end = await run(question.command(values).map(String), question.input?.(values));
-    if (end.code !== 0) throw new Error((end.errors + end.output).trim());
-    tell(end.output + end.errors);
-  }
-  finish(state, values);
-  window.dispatchEvent(new Event('changed'));
 }
 
 function fieldOf({name, label, is = 'text', options, help, placeholder, list, isNeeded}, values, redraw) {

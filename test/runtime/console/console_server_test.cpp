@@ -152,11 +152,13 @@ TEST_CASE("console: pages of other sites can neither read nor change anything") 
   CHECK(pages.Get("/", {{"Host", "evil.example:9880"}})->status == 403);
   CHECK(pages.Get("/", {{"Host", "127.evil.example"}})->status == 403); // it may lead to 127.0.0.1
   CHECK(pages.Get("/", {{"Host", "localhost:9880"}})->status == 200);
-  const auto* change = R"({"command": ["topic", "create", "x"]})";
-  CHECK(pages.Post("/api/run", change, "text/plain")->status == 403);
-  CHECK(pages.Post("/api/run", {{"X-CafMQ", "1"}}, R"({"command": ["node"]})", "text/plain")->status
+  const auto* change = R"({"change": "topic-create", "fields": {"topic": "x"}})";
+  CHECK(pages.Post("/api/plan", change, "text/plain")->status == 403);
+  CHECK(pages.Post("/api/plan", {{"X-CafMQ", "1"}}, R"({"change": "node"})", "text/plain")->status
         == 400);
-  CHECK(pages.Post("/api/run", {{"X-CafMQ", "1"}}, "[", "application/json")->status == 400);
+  CHECK(pages.Post("/api/plan", {{"X-CafMQ", "1"}}, "[", "application/json")->status == 400);
+  CHECK(pages.Post("/api/apply", {{"X-CafMQ", "1"}}, change, "text/plain")->status
+        == 400); // no plan
 }
 
 TEST_CASE("console: what has no end is cut off, before it fills the broker's memory") {
@@ -176,7 +178,7 @@ TEST_CASE("console: what has no end is cut off, before it fills the broker's mem
   CHECK(bytes_taken("GET /", part) < system_buffers);
   CHECK(bytes_taken("GET / HTTP/1.1\r\n", "a: b\r\nc: " + part.substr(0, 8'000) + "\r\n")
         < system_buffers);
-  const std::string chunked = "POST /api/run HTTP/1.1\r\nHost: localhost\r\nX-CafMQ: 1\r\n"
+  const std::string chunked = "POST /api/plan HTTP/1.1\r\nHost: localhost\r\nX-CafMQ: 1\r\n"
                               "Transfer-Encoding: chunked\r\n\r\n";
   CHECK(bytes_taken(chunked, "4000\r\n" + part + "\r\n") < 8 * (1 << 20) + system_buffers);
   CHECK(browser(console).Get("/health")->status == 200);
@@ -205,7 +207,7 @@ TEST_CASE("console: a change with a million levels is refused, and does not end 
   const auto deep = std::string(1'000'000, '[') + std::string(1'000'000, ']');
   const auto answer =
     browser(served.console)
-      .Post("/api/run", {{"X-CafMQ", "1"}}, R"({"command":)" + deep + "}", "application/json");
+      .Post("/api/plan", {{"X-CafMQ", "1"}}, R"({"fields":)" + deep + "}", "application/json");
   REQUIRE(answer);
   CHECK(answer->status == 400);
 }
@@ -228,7 +230,7 @@ TEST_CASE("console: a compressed body is refused, since its size is unknown") {
   auto pages = browser(served.console);
   pages.set_compress(true);
   const auto answer =
-    pages.Post("/api/run", {{"X-CafMQ", "1"}}, R"({"command": ["node"]})", "application/json");
+    pages.Post("/api/plan", {{"X-CafMQ", "1"}}, R"({"change": "node"})", "application/json");
   REQUIRE(answer);
   CHECK(answer->status == 415);
 }
@@ -287,7 +289,7 @@ TEST_CASE("console: a node that trusts no address needs users on loopback, too")
   web::console_server console{values};
   auto anybody = browser(console);
   CHECK(anybody.Get("/api/cluster")->status == 403);
-  CHECK(anybody.Post("/api/run", {{"X-CafMQ", "1"}}, "{}", "application/json")->status == 403);
+  CHECK(anybody.Post("/api/plan", {{"X-CafMQ", "1"}}, "{}", "application/json")->status == 403);
   CHECK(anybody.Get("/health")->status == 200);
 }
 
@@ -339,7 +341,7 @@ TEST_CASE("console: beyond this machine it needs users, and these have roles") {
   CHECK(pages.Get("/api/cluster")->has_header("WWW-Authenticate"));
   pages.set_basic_auth("ben", "secret");
   CHECK(pages.Get("/api/cluster")->status == 200);
-  CHECK(pages.Post("/api/run", {{"X-CafMQ", "1"}}, "{}", "application/json")->status == 403);
+  CHECK(pages.Post("/api/plan", {{"X-CafMQ", "1"}}, "{}", "application/json")->status == 403);
   std::remove(file.c_str());
   CHECK(pages.Get("/api/cluster")->status == 200); // as when an editor replaces it
   values.console.users_file = "missing";

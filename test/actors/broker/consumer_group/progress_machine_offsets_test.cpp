@@ -42,6 +42,18 @@ TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claim does not hold up a
   CHECK(offset_in(first) == 20);
 }
 
+TEST_CASE_FIXTURE(fixture, "progress_machine: a skip keeps what the member commits meanwhile") {
+  std::int64_t committed = 0;
+  SUBCASE("before the target") { committed = 8; }
+  SUBCASE("beyond the target") { committed = 90; }
+  join(a, false);
+  rebalance();
+  machine.reset({{first, {20}}}, {first});
+  rebalance();
+  machine.release(a, {{first, {committed}}});
+  CHECK(offset_in(first) == std::max<std::int64_t>(committed, 20));
+}
+
 TEST_CASE_FIXTURE(fixture, "progress_machine: a waiting claimant does not undo the last commit") {
   const auto after_push_commit = [this](std::int64_t offset) {
     REQUIRE_FALSE(machine.commit(b, {{"g"}, b.client, {{first, {offset}}}, true}, b.process));
