@@ -1,6 +1,7 @@
 // The search for messages.
 
 import {ask, askRarely, forgetAnswer} from './ask.js';
+import {redeliverMessages} from './delivery_changes.js';
 import {change} from './dialog.js';
 import {h} from './draw.js';
 import {box, localTime, messageTable, utcTime} from './message_parts.js';
@@ -69,6 +70,10 @@ function searchForm(fields, topics) {
 const isCostly = ({topic, key, tags, filter, text}) => Boolean(tags || filter || text || (key && !topic));
 const isNewest = (fields) => Object.keys(fields).every((name) => name === 'topic' || name === 'after');
 
+/// A redelivery selects only by key, tags and SQL, so it would take more than other searches show.
+const canRedeliver = ({topic, text, begin, end, broker, queue, offset}) =>
+  Boolean(topic) && !(text || begin || end || broker || queue || offset);
+
 /// An id leads to its message, and a key to the only topic that has it. Back skips this step.
 function leadOn({isId, messages, topics, isIncomplete}, fields, from) {
   if (location.hash !== from) return;
@@ -129,6 +134,7 @@ export const messagesPage = {
       'Messages',
       fields.topic && isNewest(fields) && !answer.found.problem ? ['Newest first, of ', topicLink(fields.topic)] : '',
       change('Send', () => sendMessage(fields.topic)),
+      canRedeliver(fields) && !answer.found.problem && change('Redeliver', () => redeliverMessages(fields)),
     ),
     searchForm(fields, answer.topics),
     gapNotices(answer.found),
