@@ -62,7 +62,7 @@ private:
 };
 
 /// The settings that differ from CafMQ's defaults.
-void add_changed_settings(const settings& values, migration_report& to) {
+void add_changed_defaults(const settings& values, migration_report& to) {
   for (const auto& field : shown_fields(values))
     if (!field.is_default)
       to.add("setting",
@@ -73,7 +73,7 @@ exit_code check_configuration(const migrate_check_options& options) {
   const auto found = read_rocketmq_file(options.path, options.apache, options.overrides);
   const auto& values = found.read.values;
   migration_report report{options.json};
-  if (found.read.faults.empty()) add_changed_settings(values, report);
+  if (found.read.faults.empty()) add_changed_defaults(values, report);
   for (const auto& key : found.without_effect)
     report.add("ignored", {"", key, "has no effect here", ""});
   for (const auto& note : found.notes)
