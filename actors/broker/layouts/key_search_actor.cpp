@@ -57,12 +57,12 @@ void key_search::find(const local_send& batch, key_places places, time_point unt
   count_ended(one);
 }
 
-void key_search::ask(const question& wanted) {
+void key_search::ask(const lookup_part& wanted) {
   ++wanted.of->open;
   send(wanted);
 }
 
-void key_search::send(const question& wanted) {
+void key_search::send(const lookup_part& wanted) {
   const auto& one = *wanted.of;
   auto lookup = part_of(one.batch, wanted.messages);
   lookup.only_finds = true;
@@ -80,7 +80,8 @@ void key_search::send(const question& wanted) {
   ports_.store(lookup, send_responder{take});
 }
 
-void key_search::take_response(const question& asked, const caf::expected<send_receipt>& response) {
+void key_search::take_response(const lookup_part& asked,
+                               const caf::expected<send_receipt>& response) {
   auto& found = asked.of->found;
   const bool is_listed = response && response->messages.size() == asked.messages.size();
   if (is_listed) {
@@ -102,7 +103,7 @@ void key_search::take_response(const question& asked, const caf::expected<send_r
   count_ended(asked.of);
 }
 
-bool key_search::take_failure(const question& asked, const caf::error& why) {
+bool key_search::take_failure(const lookup_part& asked, const caf::error& why) {
   auto& one = *asked.of;
   const auto code = code_of(why);
   if (code == errc::message_illegal) {
@@ -132,7 +133,7 @@ bool key_search::take_failure(const question& asked, const caf::error& why) {
   return true;
 }
 
-void key_search::follow_referrals(const question& asked, const send_receipt* response) {
+void key_search::follow_referrals(const lookup_part& asked, const send_receipt* response) {
   auto& one = *asked.of;
   std::map<std::pair<broker_name, asked_as>, numbers> next;
   for (std::size_t i = 0; i < asked.messages.size(); ++i) {
@@ -175,7 +176,7 @@ caf::error key_search::yield_to(const broker_name& searcher,
         return make_error(errc::system_busy, "it is storing a message with the same key");
       rivals.push_back(one);
     }
-  // A question can fail at once, which must end no search before all are held.
+  // A request can fail at once, which must end no search before all are held.
   for (const auto& rival : rivals)
     ++rival.of->open;
   for (const auto& [one, number] : rivals) {

@@ -66,7 +66,7 @@ private:
     std::vector<std::uint64_t> hashes{};
     /// For each message whose home has not responded yet: who else must be asked then.
     std::map<std::size_t, std::set<broker_name>> rivals{};
-    std::size_t open = 0; ///< questions
+    std::size_t open = 0; ///< requests
     bool is_storing = false;
     send_receipt found{};
     caf::error problem{};
@@ -75,7 +75,7 @@ private:
   };
   using search_ptr = std::shared_ptr<search>;
 
-  struct question {
+  struct lookup_part {
     search_ptr of;
     broker_name broker;
     numbers messages;
@@ -87,12 +87,12 @@ private:
     std::size_t number = 0;
   };
 
-  void ask(const question& wanted);
-  void send(const question& wanted);
-  void take_response(const question& asked, const caf::expected<send_receipt>& response);
-  /// False: the question is repeated.
-  bool take_failure(const question& asked, const caf::error& why);
-  void follow_referrals(const question& asked, const send_receipt* response);
+  void ask(const lookup_part& wanted);
+  void send(const lookup_part& wanted);
+  void take_response(const lookup_part& asked, const caf::expected<send_receipt>& response);
+  /// False: the request is repeated.
+  bool take_failure(const lookup_part& asked, const caf::error& why);
+  void follow_referrals(const lookup_part& asked, const send_receipt* response);
   void count_ended(const search_ptr& one);
   /// Error: system_busy, if an attempt here goes first.
   caf::error yield_to(const broker_name& searcher, const std::vector<std::uint64_t>& hashes);
@@ -101,7 +101,7 @@ private:
   broker_peers& peers_;
   ports ports_;
   search_lines<local_queue, search> lines_;
-  // By the hash of topic and key. A collision costs only a question or a wait.
+  // By the hash of topic and key. A collision costs only a request or a wait.
   std::multimap<std::uint64_t, attempt> attempts_;      ///< until the log has responded
   std::multimap<std::uint64_t, broker_name> searchers_; ///< whose referrals are not logged yet
 };

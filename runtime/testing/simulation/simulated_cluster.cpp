@@ -116,17 +116,12 @@ void simulated_cluster::set_tier_location(const std::string& broker,
 }
 
 void simulated_cluster::add_controller(const std::string& name, const controller_config& config) {
-  add(name).role = controller_machine{config, nullptr};
+  (machines_.contains(name) ? at(name) : add(name)).role = controller_machine{config, nullptr};
   wipe(name);
 }
 
 void simulated_cluster::configure_broker(const std::string& name, broker_config config) {
   std::get<broker_machine>(at(name).role).config = named(std::move(config), name);
-}
-
-void simulated_cluster::configure_controller(const std::string& name,
-                                             const controller_config& config) {
-  std::get<controller_machine>(at(name).role).config = config;
 }
 
 void simulated_cluster::use_controllers(const std::string& broker, bool uses) {

@@ -51,12 +51,11 @@ public:
   /// an id above 0 is a member of the broker name that the configuration says.
   void add_broker(const std::string& name, broker_config config);
   /// All that are added are the controllers of all brokers, which they know in the order of their
-  /// names.
+  /// names. One that was added before gets this configuration, and an empty disk.
   void add_controller(const std::string& name, const controller_config& config = {});
   void add_client(const std::string& name, const client_config& config = {});
   /// For its next start. What is filled in is as above.
   void configure_broker(const std::string& name, broker_config config);
-  void configure_controller(const std::string& name, const controller_config& config);
   /// For its next start: whether it uses the controllers, as it does by default.
   void use_controllers(const std::string& broker, bool uses);
   /// For its next start: its tieredStoreFilePath; nullopt: the configured one.

@@ -306,7 +306,7 @@ caf::error virtual_performance::change_disk(const step& what, const std::string&
       records_.replace(broker, [&] { cluster_.wipe(broker); });
       if (std::ranges::count(controllers_of(story_), broker) == 0) break;
       settings_.change(what, broker);
-      cluster_.configure_controller(broker, settings_.of(broker)->controller);
+      cluster_.add_controller(broker, settings_.of(broker)->controller);
       break;
   }
   return problem;
