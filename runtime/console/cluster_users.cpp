@@ -105,7 +105,7 @@ std::optional<cluster_login> cluster_login::make(const rules_by_cluster& cluster
 
 caf::error cluster_login::check_page(std::string_view page) const {
   // Brokers authorize changes themselves.
-  if (page == "self" || page == "run" || page == "plan" || page == "apply") return {};
+  if (page == "self" || page == "plan" || page == "apply") return {};
   for (const auto& [cluster, who] : principals_)
     if (auto why = page == "access" ? gateway::authorize(who, cluster, access_request{})
                                     : gateway::authorize(who, cluster, gateway::inspect_broker{}))

@@ -41,9 +41,9 @@ using httplib::Response;
 constexpr const char* json = "application/json";
 constexpr const char* plain_text = "text/plain; charset=utf-8";
 constexpr const char* basic_challenge = R"(Basic realm="CafMQ", charset="UTF-8")";
-/// They start a process, or hold the bodies of messages.
-constexpr std::string_view costly_pages[] = {
-  "run", "plan", "apply", "messages", "message", "dead-letters", "topic-size", "transactions"};
+/// They open connections of their own, or hold the bodies of messages.
+constexpr std::string_view costly_pages[] = {"plan",         "apply",      "messages",    "message",
+                                             "dead-letters", "topic-size", "transactions"};
 constexpr std::chrono::seconds slot_patience{5};
 
 /// Always true: it was refused.
@@ -325,7 +325,7 @@ void console_server::inside::serve(const std::vector<page>& pages, const Request
   if (std::ranges::count(costly_pages, name) > 0 && !(slot = slots.take(user, slot_patience))) {
     refuse(to, status::unavailable,
            "the console is at its limit of " + std::to_string(work_slots::slots_max)
-             + " commands and searches at once, and half of that for one user; try again");
+             + " changes and searches at once, and half of that for one user; try again");
     return;
   }
   page_request asked{{},

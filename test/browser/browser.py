@@ -103,6 +103,11 @@ class Browser:
             return bool(found)
         self.until(is_clicked, f'there is no "{text}" to click')
 
+    def confirm(self, verb):
+        """Reads the dialog's plan, and then applies it."""
+        self.until(lambda: self.text("dialog .steps, dialog .unchanged"), "the dialog shows no plan")
+        self.click(verb, "dialog")
+
     def press(self, *keys):
         self.driver.switch_to.active_element.send_keys(*keys)
 

@@ -3,6 +3,7 @@
 import pytest
 from harness.commands import secret_setting
 from harness.loopback import LoopbackCluster
+from harness.plans import plan_of
 from harness.waiting import wait_for
 
 USERS = {"aclEnable": True, "initAuthenticationUser": "admin:first"}
@@ -33,7 +34,7 @@ def state(cluster):
 def change(cluster, line, password=""):
     """Returns the plan, after checking that a dry run changes nothing, and that the change shows the same plan."""
     before = state(cluster)
-    plan = cluster.ask(line, "--dry-run", text=password)[0]["plan"]
+    plan = plan_of(cluster, line, text=password)
     assert state(cluster) == before
     done = cluster.ask(line, text=password)[0]
     assert (done["plan"], done["result"]["state"]) == (plan, "done")

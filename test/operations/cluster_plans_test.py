@@ -2,6 +2,7 @@
 
 import pytest
 from harness.controlled import ControlledCluster
+from harness.plans import losses_of, plan_of, run_as_planned
 from harness.ports import LOOPBACK, free_port
 from harness.waiting import wait_for
 
@@ -19,7 +20,7 @@ def nodes():
 def change(cluster, line, observe):
     """Returns the plan, after checking that a dry run leaves `observe()` alone, and that the change shows the same plan."""
     before = observe()
-    plan = cluster.ask(line, "--dry-run")[0]["plan"]
+    plan = plan_of(cluster, line)
     assert observe() == before
     done = cluster.ask(line)[0]
     assert (done["plan"]["steps"], done["plan"]["warnings"], done["result"]["state"]) == (plan["steps"], plan["warnings"], "done")
@@ -27,7 +28,7 @@ def change(cluster, line, observe):
 
 
 def settings(cluster):
-    return {(f"replica at {one['address']}", one["key"]): one["value"] for one in cluster.ask("config get")
+    return {(one["brokerName"], f"replica at {one['address']}", one["key"]): one["value"] for one in cluster.ask("config get")
             if one["key"] != "broker.clusterSettings"}
 
 
@@ -40,16 +41,13 @@ def address_of(node):
     ("config set deleteFileBatchMax=4 --broker broker-b", 2), ("config reset deleteFileBatchMax", 4), ("config set logLevel=debug --at {}", 1),
     ("config reset logLevel", 1)])
 def test_settings_change_as_planned(nodes, line, count):
-    before = settings(nodes)
-    plan = change(nodes, line.format(address_of(nodes.brokers["broker-a"][2])), lambda: settings(nodes))
-    changed = {key: (before[key], value) for key, value in settings(nodes).items() if value != before[key]}
-    assert changed == {(one["subject"], one["field"]): (one["before"], one["after"]) for one in plan["steps"]}
-    assert len(changed) == count
+    plan = run_as_planned(nodes, lambda: settings(nodes), line.format(address_of(nodes.brokers["broker-a"][2])))
+    assert len(plan["steps"]) == count
 
 
 def test_a_plan_of_settings_has_losses_and_warnings(nodes):
     def plan(*words):
-        return nodes.ask("config set --dry-run", *words)[0]["plan"]
+        return plan_of(nodes, "config set", *words)
 
     nodes.run("topic create orders --queues 1 --broker broker-a")
     nodes.run("group set billing")
@@ -71,8 +69,8 @@ def test_a_master_changes_as_planned(nodes):
         return status and f"replica {status['member']} at {status['address']}"
 
     before, successor = master(), 3 - nodes.master_status("broker-a")["member"]
-    forced = nodes.ask(f"cluster promote broker-a {successor} --force --dry-run")[0]["plan"]
-    assert [(one["kind"], one["count"]) for one in forced["losses"]] == [("acknowledged", None)]
+    forced = plan_of(nodes, f"cluster promote broker-a {successor} --force")
+    assert losses_of(forced) == {"acknowledged": None}
     plan = change(nodes, f"cluster promote broker-a {successor}", master)
     assert [(one["before"], one["after"]) for one in plan["steps"]] == [(before, wait_for(master, "a master"))]
     assert plan["losses"] == []
@@ -101,7 +99,7 @@ def test_controllers_change_as_planned(nodes):
     assert len(check(f"remove {fifth}")["steps"]) == 1
     for address in (fourth, fifth):
         nodes.controllers.pop(address).kill()
-    assert nodes.ask("cluster controller remove --dry-run", old)[0]["plan"]["needsConfirmation"]
+    assert plan_of(nodes, "cluster controller remove", old)["needsConfirmation"]
 
 
 def known(cluster):
@@ -159,4 +157,4 @@ def test_a_lost_broker_name_is_forgotten_with_its_loss(nodes):
     before = known(nodes)
     plan = change(nodes, "cluster forget broker-b", lambda: known(nodes))
     assert {one["subject"].split()[-1] for one in plan["steps"]} == addresses == before - known(nodes)
-    assert [(one["kind"], one["accuracy"]) for one in plan["losses"]] == [("unread", "unknown")]
+    assert losses_of(plan) == {"unread": None}
