@@ -71,7 +71,8 @@ def test_a_user_from_creation_to_deletion(users):
     assert steps(plan) == [("password", "the old one", "a new one")]
     assert plan["warnings"] == ["user anna stays disabled"]
     assert listed(users, "anna") == [("Normal", "disable")]
-    assert steps(change(users, "user update anna --enable --type SUPER")) == [("type", "normal", "super"), ("status", "disabled", "enabled")]
+    plan = change(users, "user update anna --enable --type SUPER")
+    assert steps(plan) == [("type", "normal", "super"), ("status", "disabled", "enabled")]
     assert listed(users, "anna") == [("Super", "enable")]
 
     users.run("acl allow anna Group:billing Sub")

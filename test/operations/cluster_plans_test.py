@@ -38,8 +38,8 @@ def address_of(node):
 
 @pytest.mark.parametrize(("line", "count"), [
     ("config set deleteFileBatchMax=3 scanBytesPerSecond=1000000", 8), ("config set deleteFileBatchMax=3", 0),
-    ("config set deleteFileBatchMax=4 --broker broker-b", 2), ("config reset deleteFileBatchMax", 4), ("config set logLevel=debug --at {}", 1),
-    ("config reset logLevel", 1)])
+    ("config set deleteFileBatchMax=4 --broker broker-b", 2), ("config reset deleteFileBatchMax", 4),
+    ("config set logLevel=debug --at {}", 1), ("config reset logLevel", 1)])
 def test_settings_change_as_planned(nodes, line, count):
     plan = run_as_planned(nodes, lambda: settings(nodes), line.format(address_of(nodes.brokers["broker-a"][2])))
     assert len(plan["steps"]) == count
@@ -86,7 +86,8 @@ def test_controllers_change_as_planned(nodes):
         before = members()
         plan = change(nodes, f"cluster controller {line}", members)
         after = members()
-        assert {(one["subject"].split()[-1], bool(one["after"])) for one in plan["steps"]} == {(one, one in after) for one in before ^ after}
+        planned = {(one["subject"].split()[-1], bool(one["after"])) for one in plan["steps"]}
+        assert planned == {(one, one in after) for one in before ^ after}
         return plan
 
     old, fourth, fifth = next(iter(nodes.controllers)), *(f"{LOOPBACK}:{free_port()}" for _ in range(2))
