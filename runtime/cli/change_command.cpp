@@ -12,9 +12,9 @@ namespace cafmq::program {
 
 namespace {
 
-void say_each(const std::vector<std::string>& sentences) {
-  for (const auto& sentence : sentences)
-    std::fprintf(stderr, "cafmq: %s\n", printable_line(sentence).c_str());
+void say_each(const std::vector<std::string>& lines) {
+  for (const auto& text : lines)
+    std::fprintf(stderr, "cafmq: %s\n", printable_line(text).c_str());
 }
 
 /// Scripts read one object per line, so the plan is a key of the first one and not another line.

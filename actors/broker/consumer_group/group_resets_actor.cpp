@@ -19,13 +19,16 @@ log_waiter responder_for(caf::typed_response_promise<offsets_committed> promise)
   };
 }
 
-caf::error check_conditions(pointer self, const reset_offsets& request) {
-  if (request.conditions.empty()) return {};
+std::vector<local_queue> conditioned_queues(const reset_offsets& request) {
   std::vector<local_queue> queues;
   queues.reserve(request.conditions.size());
   for (const auto& one : request.conditions)
     queues.push_back(one.queue);
-  const auto now = offsets_in(self, queues).positions;
+  return queues;
+}
+
+/// `now`: in the order of the conditions.
+caf::error check_conditions(const reset_offsets& request, const std::vector<queue_position>& now) {
   for (std::size_t i = 0; i < now.size(); ++i) {
     const auto& [queue, min, max] = request.conditions[i];
     if (const auto at = now[i].offset; at < min || (max && at > *max))
@@ -43,7 +46,10 @@ caf::error check_conditions(pointer self, const reset_offsets& request) {
 caf::result<offsets_committed> reset(pointer self, const reset_offsets& request) {
   auto& state = self->state;
   if (auto refused = state.machine.check_reset()) return refused;
-  if (auto refused = check_conditions(self, request)) return refused;
+  if (!request.conditions.empty())
+    if (auto refused =
+          check_conditions(request, offsets_in(self, conditioned_queues(request)).positions))
+      return refused;
   std::set<local_queue> forward_only;
   for (const auto& one : request.conditions)
     if (one.max) forward_only.insert(one.queue);

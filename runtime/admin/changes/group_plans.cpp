@@ -183,14 +183,14 @@ plan_loss lost_position(const consumer_group& group, std::int64_t at_most,
 /// A deletion is recorded only for brokers without a master, and not for those that are silent.
 change_result deletion_result(const deleted_group& deleted,
                               const std::vector<unreachable_broker>& absent,
-                              const std::string& sentence, json_line line, const char* key) {
+                              const std::string& text, json_line line, const char* key) {
   change_result outcome;
   std::vector<std::string> brokers;
   brokers.reserve(deleted.brokers.size());
   for (const auto& broker : deleted.brokers) {
     brokers.push_back(broker.value);
     outcome.brokers.push_back({broker.value});
-    outcome.text.append(sentence).append(broker.value).append("\n");
+    outcome.text.append(text).append(broker.value).append("\n");
   }
   outcome.json_lines = {line.texts(key, brokers).str()};
   for (const auto& one : deleted.unreachable)

@@ -34,7 +34,7 @@ std::string loss_json(const plan_loss& loss) {
     .raw("count", loss.count ? std::to_string(*loss.count) : "null")
     .text("accuracy", accuracy_name(loss))
     .raw("groups", groups.str())
-    .text("text", sentence_of(loss))
+    .text("text", loss_text(loss))
     .str();
 }
 
@@ -50,7 +50,7 @@ const char* name_of(change_state state) {
   return "not-done";
 }
 
-std::string sentence_of(const plan_loss& loss) {
+std::string loss_text(const plan_loss& loss) {
   std::string text = !loss.count                                 ? "an unknown number of"
                      : loss.accuracy == count_accuracy::at_least ? "at least "
                      : loss.accuracy == count_accuracy::at_most  ? "up to "
@@ -69,12 +69,12 @@ std::string sentence_of(const plan_loss& loss) {
 }
 
 std::vector<std::string> cautions_of(const change_plan& plan) {
-  std::vector<std::string> sentences;
+  std::vector<std::string> lines;
   for (const auto& loss : plan.losses)
-    if (loss.count != 0) sentences.push_back(sentence_of(loss));
+    if (loss.count != 0) lines.push_back(loss_text(loss));
   for (auto& warning : shown_warnings(plan))
-    sentences.push_back(std::move(warning));
-  return sentences;
+    lines.push_back(std::move(warning));
+  return lines;
 }
 
 std::string steps_text(const change_plan& plan) {
@@ -91,16 +91,15 @@ std::string steps_text(const change_plan& plan) {
 }
 
 std::vector<std::string> problems_of(const change_result& outcome) {
-  std::vector<std::string> sentences;
+  std::vector<std::string> lines;
   for (const auto& one : outcome.brokers)
-    if (one.state != change_state::done && !one.detail.empty()) sentences.push_back(one.detail);
-  if (outcome.error && std::ranges::count(sentences, outcome.error->sentence) == 0)
-    sentences.push_back(outcome.error->sentence);
-  if (outcome.state() == change_state::partly_done)
-    sentences.emplace_back("the change is partly done");
+    if (one.state != change_state::done && !one.detail.empty()) lines.push_back(one.detail);
+  if (outcome.error && std::ranges::count(lines, outcome.error->sentence) == 0)
+    lines.push_back(outcome.error->sentence);
+  if (outcome.state() == change_state::partly_done) lines.emplace_back("the change is partly done");
   if (outcome.state() == change_state::unknown)
-    sentences.emplace_back("it is unknown whether the change was applied");
-  return sentences;
+    lines.emplace_back("it is unknown whether the change was applied");
+  return lines;
 }
 
 std::string json_of(const change_plan& plan) {

@@ -15,7 +15,7 @@ namespace cafmq {
 const char* name_of(change_state state);
 
 /// "30 unread messages will be deleted: 30 of group billing".
-std::string sentence_of(const plan_loss& loss);
+std::string loss_text(const plan_loss& loss);
 
 /// A sentence for each loss, and then the warnings.
 std::vector<std::string> cautions_of(const change_plan& plan);
