@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "actors/rules/dead_letter_rules.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "messages/admin/group_list.hpp"
 #include "messages/admin/topic_configs.hpp"
@@ -61,14 +62,20 @@ std::int64_t count_before(const cluster_questions& cluster, const broker_info& b
                           const unread_messages& one, const queue_bounds& bounds,
                           wall_time_ms limit) {
   const auto& [topic, name, id] = one.queue;
-  auto first = bounds.max + -one.count;
-  if (is_dead_letter_topic(topic) && one.group.value.empty()) { // without those that were resent
-    const group_name group{topic.value.substr(dead_letter_topic_prefix.size())};
-    first = std::max(first, committed_offset(cluster, broker, group, {topic, id}));
-  }
-  if (bounds.max_timestamp < limit) return bounds.max - first;
-  if (bounds.min_timestamp >= limit) return 0;
-  return cluster.ask_broker<found_offset>(broker, search_offset{topic, id, limit}).offset - first;
+  const auto first = bounds.max + -one.count;
+  const auto end =
+    bounds.max_timestamp < limit ? bounds.max
+    : bounds.min_timestamp >= limit
+      ? first
+      : cluster.ask_broker<found_offset>(broker, search_offset{topic, id, limit}).offset;
+  if (!is_dead_letter_topic(topic) || !one.group.value.empty() || end <= first) return end - first;
+  const group_name group{topic.value.substr(dead_letter_topic_prefix.size())};
+  for (auto queue : cluster.ask_broker<dead_letter_queues>(broker, get_dead_letters{group}).queues)
+    if (queue.queue == one.queue.id) { // without those that were resent or discarded
+      queue.bounds.max = std::min(queue.bounds.max, end);
+      return totals_of(queue).waiting;
+    }
+  return end - first;
 }
 
 } // namespace
