@@ -211,7 +211,7 @@ private:
   void look_at_groups() {
     for (const auto& one : examine_groups(cluster_, now_))
       add(one.state, one.how_bad, one.what, one.way_out, one.group);
-    for (const auto& [group, waiting, all] : cluster_.dead_letters)
+    for (const auto& [group, waiting, all, discarded] : cluster_.dead_letters)
       if (waiting > 0)
         add(state::dead_letters, weight::risk,
             "group " + group.value + " has " + grouped(waiting) + " dead letters",
