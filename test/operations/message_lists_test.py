@@ -31,7 +31,9 @@ def start_second(cluster):
 
 
 def send(cluster, topic, bodies, options=""):
-    return cluster.ask(f"produce {topic} --mode async --set sendMsgTimeout=60000 {options}", text="".join(f"{one}\n" for one in bodies))
+    """With --batch, each request waits for the one before it and goes to the next queue."""
+    mode = "sync" if "--batch" in options else "async"
+    return cluster.ask(f"produce {topic} --mode {mode} --set sendMsgTimeout=60000 {options}", text="".join(f"{one}\n" for one in bodies))
 
 
 def numbered(count, size=0):
@@ -161,9 +163,9 @@ def test_a_missing_broker_is_named_on_every_later_page(cluster):
     cluster.run("topic create orders --queues 1")
     cluster.run("topic create local --broker broker-a")
     send(cluster, "local", numbered(3))
-    sent = send(cluster, "orders", numbered(400), "--batch 10 --key all")
+    send(cluster, "orders", numbered(400), "--batch 10 --key all")
     on_a = sum(one["brokerName"] == "broker-a" for one in cluster.ask("message find orders --begin 1 --all"))
-    assert 0 < on_a < 400 and sent
+    assert 0 < on_a < 400
     other.kill()
     cluster.await_log("broker-gone")
 
@@ -331,6 +333,7 @@ def test_a_user_with_a_password(cluster):
     for name, policy in (("anna", "Topic:orders Sub,Get"), ("sender", "Topic:orders Pub")):
         cluster.run(f"user create {name} --password-file - {as_user('admin')}", text="secret")
         cluster.run(f"acl allow {name} {policy} {as_user('admin')}")
+    cluster.run(f"acl allow anna Group:TOOLS_CONSUMER Sub {as_user('admin')}")
     for topic in ("orders", "wages"):
         cluster.run(f"topic create {topic} --queues 2 {as_user('admin')}")
         send(cluster, topic, numbered(1_500, 1_000), f"--key k {as_user('admin')}")

@@ -31,15 +31,18 @@ function extent({messages, examined, next, reached, isCut, isNewestFirst, isInco
   return [searched, 'The search stopped at its limit', place, '.'];
 }
 
+/// A page is read from its top, and these links are at its bottom.
+const toPage = (after, text) => h('a', {href: linkHere({after}), onclick: () => window.scrollTo(0, 0)}, text);
+
 /// Says whether the list ends here. The field `after` of the address is the position of the page. `before`: a
 /// link in place of the one to the first page.
 export const pageLinks = (page, before) =>
   h(
     'nav',
     {class: 'pager', 'aria-label': 'More messages'},
-    here().fields.after ? h('a', {href: linkHere({after: ''})}, '← First page') : before,
+    here().fields.after ? toPage('', '← First page') : before,
     h('span', null, extent(page)),
-    page.next && h('a', {href: linkHere({after: page.next})}, page.isNewestFirst ? 'Older →' : 'Next →'),
+    page.next && toPage(page.next, page.isNewestFirst ? 'Older →' : 'Next →'),
   );
 
 /// A search that the node refuses is shown below its form, where it can be corrected.
