@@ -67,9 +67,9 @@ class Shop:
         for line in self.cluster.ask("topic list"):
             shown = next(one for one in self.cluster.ask("topic show", line["topic"]) if one["brokerName"] == line["brokerName"])
             where = line["brokerName"], f"topic {line['topic']}"
-            state |= {(*where, ""): "exists", (*where, "messages"): shown["messageType"].lower()}
+            state |= {(*where, ""): "exists", (*where, "messages"): "only " + shown["messageType"]}
             state |= {(*where, field): str((shown | line)[key]) for field, key in TOPIC_FIELDS.items()}
-        return {key: {"fifo": "only fifo"}.get(value, value) for key, value in state.items()}
+        return state
 
     def group_names(self):
         return [one["group"] for one in self.cluster.ask("group list") if one["kind"] == "consumers"]
@@ -141,6 +141,8 @@ def test_groups_change_as_planned(shop):
     shop.add_group("billing", "bills")
     shop.send(7, topic="bills")
     shop.send(5)
+    assert "is paused" in shop.cluster.run("group remove-topic billing bills --dry-run", code=1).stderr
+    run("group set billing --consuming on")
     assert losses_of(run("group remove-topic billing bills")) == {"position": 7}
     assert losses_of(run("group delete billing")) == {"position": 5}
 

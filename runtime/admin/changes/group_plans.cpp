@@ -202,6 +202,30 @@ change_result deletion_result(const deleted_group& deleted,
   return outcome;
 }
 
+/// After a deletion has stopped at `why`: asks the brokers whether they still have the group, or
+/// its offsets in `topic`.
+change_result after_failed_deletion(admin& cluster, const group_name& group,
+                                    const topic_name& topic,
+                                    const std::vector<broker_name>& brokers, const failure& why) {
+  const auto& asked = questions_of(cluster);
+  change_result outcome{.error = why};
+  for (const auto& broker : brokers) {
+    const auto now = result_of([&] {
+      return asked.ask_broker<group_description>(asked.masters({.broker = broker.value}).front(),
+                                                 describe_group{group});
+    });
+    const bool is_left =
+      now && (topic.value.empty() || std::ranges::any_of(now->queues, [&](const group_queue& one) {
+                return one.queue.topic == topic;
+              }));
+    outcome.brokers.push_back({broker.value, is_left ? change_state::not_done
+                                             : now || now.code() == errc::group_not_exist
+                                               ? change_state::done
+                                               : change_state::unknown});
+  }
+  return outcome;
+}
+
 void add_lost_topics(change_plan& plan, const consumer_group& group, const topic_name& only) {
   std::set<topic_name> topics;
   for (const auto& [queue, position] : group.queues)
@@ -303,8 +327,12 @@ planned_change plan_group_deletion(admin& cluster, const group_name& group) {
                          .detail = std::move(dead.detail)});
   const auto absent = value_or_refuse(cluster.absent_masters());
   add_absent(plan, absent, "it takes the deletion when it is back");
-  return {std::move(plan), [&cluster, group, absent] {
-            return deletion_result(value_or_refuse(cluster.delete_group(group)), absent,
+  return {std::move(plan), [&cluster, group, brokers, absent] {
+            const auto deleted = cluster.delete_group(group);
+            if (!deleted)
+              return after_failed_deletion(cluster, group, {}, {brokers.begin(), brokers.end()},
+                                           deleted.error());
+            return deletion_result(*deleted, absent,
                                    "deleted group " + group.value + " and its offsets from ",
                                    json_line{}.text("group", group.value), "deletedFrom");
           }};
@@ -313,7 +341,11 @@ planned_change plan_group_deletion(admin& cluster, const group_name& group) {
 planned_change plan_offset_removal(admin& cluster, const group_name& group,
                                    const topic_name& topic) {
   const auto known = value_or_refuse(cluster.describe_group(group));
-  administration::brokers_with_offsets(known, topic);
+  const auto brokers = administration::brokers_with_offsets(known, topic);
+  if (known.is_paused)
+    refuse(errc::no_permission, "group " + group.value
+                                  + " is paused, so its consumers' subscriptions are unknown; "
+                                    "resume it before you remove a topic");
   change_plan plan{.summary = "remove topic " + topic.value + " from group " + group.value};
   add_lost_topics(plan, known, topic);
   const auto& topics = known.details.topics;
@@ -322,9 +354,12 @@ planned_change plan_offset_removal(admin& cluster, const group_name& group,
     lost_position(known, own == topics.end() ? 0 : own->at_most, "of topic " + topic.value));
   const auto absent = value_or_refuse(cluster.absent_masters());
   add_absent(plan, absent, "it takes the deletion when it is back");
-  return {std::move(plan), [&cluster, group, topic, absent] {
+  return {std::move(plan), [&cluster, group, topic, brokers, absent] {
+            const auto removed = cluster.remove_group_topic(group, topic);
+            if (!removed)
+              return after_failed_deletion(cluster, group, topic, brokers, removed.error());
             return deletion_result(
-              value_or_refuse(cluster.remove_group_topic(group, topic)), absent,
+              *removed, absent,
               "removed topic " + topic.value + " from group " + group.value + " on ",
               json_line{}.text("group", group.value).text("topic", topic.value), "removedFrom");
           }};
