@@ -3,7 +3,6 @@
 import pytest
 from browser import Browser, By, Keys
 from harness.waiting import wait_for
-from selenium.webdriver.support.ui import Select
 from stage import Stage
 
 
@@ -23,10 +22,6 @@ def browser():
 def visit(stage, browser, page):
     browser.run("document.querySelector('dialog')?.close(); document.getElementById('told')?.replaceChildren()")
     browser.open(f"{stage.nodes['alone'].ready['console']}/#/{page}")
-
-
-def choose(browser, field, value):
-    Select(browser.driver.find_element(By.ID, f"field-{field}")).select_by_value(value)
 
 
 def fill_topic(stage, topic, group, sent, consumed=0, queues=1):
@@ -91,7 +86,7 @@ def test_a_stuck_queue_is_reset_and_skipped_alone(stage, browser):
     browser.see("1 message will be skipped", "dialog .plan .loss")
     browser.click("Cancel", "dialog")
     browser.click("Reset offsets", "#card")
-    choose(browser, "place", "last")
+    browser.choose("To", "the end: skip all unconsumed messages")
     browser.see("7 unread messages will be skipped", "dialog .plan .loss")
     consumer.terminate()
     consumer.wait()

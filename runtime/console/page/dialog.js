@@ -214,6 +214,7 @@ function fieldOf({name, label, is = 'text', options, help, placeholder, list, is
     required: isNeeded,
     placeholder,
     oninput: take,
+    onchange: take,
     list,
     'aria-describedby': help ? `${id}-help` : null,
   };
