@@ -107,7 +107,7 @@ def known(cluster):
     """The addresses of all replicas that `cluster show` lists."""
     lines = cluster.show()
     return {one["address"] for one in lines if "brokerName" in one} | {
-        one["address"] for line in lines for one in line.get("absentReplicas", [])}
+        one["address"] for line in lines for one in (*line.get("absentReplicas", []), *line.get("slaves", []))}
 
 
 def test_one_replica_is_forgotten_as_planned(nodes):
@@ -126,9 +126,9 @@ def test_one_replica_is_forgotten_as_planned(nodes):
     wait_for(lambda: nodes.run("cluster forget broker-a --dry-run --at", gone, code=None).returncode == 0, "its lease has ended")
     plan = change(nodes, f"cluster forget broker-a --at {gone}", lambda: known(nodes))
     assert ([one["subject"] for one in plan["steps"]], plan["losses"]) == ([f"replica at {gone}"], [])
-    assert known(nodes) == before - {gone}
+    wait_for(lambda: known(nodes) == before - {gone}, "only that replica is forgotten")
     assert [one["subject"] for one in change(nodes, "cluster forget broker-a", lambda: known(nodes))["steps"]] == [f"replica at {kept}"]
-    assert known(nodes) == before - {gone, kept}
+    wait_for(lambda: known(nodes) == before - {gone, kept}, "both are forgotten")
 
 
 def test_a_dead_master_stays_listed_without_a_controller_leader(nodes):
@@ -137,7 +137,7 @@ def test_a_dead_master_stays_listed_without_a_controller_leader(nodes):
     master.kill()
     wait_for(lambda: nodes.master_status("broker-b").get("address") == address_of(slave), "a failover")
     stopped = list(nodes.controllers.values())[:2]
-    for one in stopped:
+    for one in (*stopped, slave):
         one.kill()
     wait_for(lambda: not any(one.get("leads") for one in nodes.show()), "no leader")
     assert known(nodes) == before
@@ -149,7 +149,6 @@ def test_a_dead_master_stays_listed_without_a_controller_leader(nodes):
 
 
 def test_a_lost_broker_name_is_forgotten_with_its_loss(nodes):
-    wait_for(lambda: nodes.master_status("broker-b"), "a master")
     addresses = {address_of(one) for one in nodes.brokers["broker-b"].values()}
     for one in nodes.brokers["broker-b"].values():
         one.kill()

@@ -414,7 +414,9 @@ std::vector<std::string> problems_of(const cluster_report& report) {
   std::vector<std::string> lines;
   for (const auto& one : examine({report, {}}))
     if (one.how_bad != weight::note)
-      lines.push_back(one.what + (one.way_out.empty() ? "" : ". " + one.way_out));
+      lines.push_back(
+        one.what
+        + (one.way_out.empty() ? "" : (one.what.ends_with('.') ? " " : ". ") + one.way_out));
   return lines;
 }
 

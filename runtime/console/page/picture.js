@@ -24,13 +24,16 @@ function stateOf(one, copy) {
   return ['warn', one.duty];
 }
 
+const registrationMs = 2_000; // a slave that has just started may not be registered yet
+
 /// All brokers. Some are known only to the controllers, or to their master, which waits for them.
 export function membersOf({brokers, missing, stopped}) {
   const all = [...brokers, ...missing, ...stopped];
   const known = new Set(all.map(({address}) => address));
   for (const {brokerName, slaves = []} of brokers)
     for (const {address, member, silentMs, inSync} of slaves)
-      if (!inSync && !known.has(address)) all.push({brokerName, address, member, missingMs: silentMs});
+      if ((!inSync || silentMs > registrationMs) && !known.has(address))
+        all.push({brokerName, address, member, missingMs: silentMs});
   return all;
 }
 
