@@ -41,7 +41,7 @@ def test_a_drain_and_its_cancellation_do_what_their_plans_say(cluster, two_broke
     assert not planned(cluster, "cluster drain broker-b --cancel")["steps"], "a dry run starts no drain"
 
     started, = cluster.ask("cluster drain broker-b --no-wait")
-    assert (started["plan"], started["result"]["state"], started["target"]) == (plan, "done", "broker-")
+    assert (started["plan"], started["result"]["state"], started["target"]) == (plan, "done", "broker-a")
     wait_for(lambda: cluster.ask("cluster drain broker-b --no-wait")[0]["unread"] == two_brokers, "it waits for the group")
     assert receivers(cluster) == {"broker-a"}
     assert not planned(cluster, "cluster drain broker-b")["steps"]
