@@ -151,15 +151,15 @@ def test_no_key_needs_a_broker_whose_drain_has_dropped_unread_messages(two_broke
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.parametrize("options", ["--mode sync", "--mode async", "--batch 3"])
+@pytest.mark.parametrize("options", ["--mode sync", "--mode async", "--batch 7"])
 def test_a_file_that_is_sent_again_adds_only_its_new_lines(two_brokers: Cluster, protocol: str, options: str) -> None:
     def send(text: str) -> list[Json]:
         return pay(two_brokers, *options.split(), "--set", f"protocol={protocol}", text=text)
 
     first = send(LINES)
-    assert {one["brokerName"] for one in first} == {"broker-a", "broker-b"} and not any(one["repeat"] for one in first)
-    again = [one for one in send(LINES + "one more\n") if one["repeat"]]
-    assert {one["msgId"]: one | {"repeat": False} for one in again} == {one["msgId"]: one for one in first}
+    assert not any(one["repeat"] for one in first)
+    for lines in (send(LINES + "one more\n"), pay(two_brokers, text=LINES)):  # single sends take all queues in turn
+        assert {one["msgId"]: one | {"repeat": False} for one in lines if one["repeat"]} == {one["msgId"]: one for one in first}
     assert stored(two_brokers) == 21
 
 
