@@ -62,24 +62,30 @@ public:
   /// In the order in which a message moves, so that one that moves meanwhile is not missed. From
   /// the retry topic it can be scheduled again.
   void run() {
-    add_scheduled();
-    if (add_retries()) add_scheduled();
+    const bool may_list = try_scheduled();
+    const bool has_retries = add_retries();
+    if (!may_list)
+      infer_scheduled();
+    else if (has_retries)
+      add_scheduled();
     add_dead_letters();
   }
 
 private:
   /// The newest ones decide.
-  static constexpr std::int64_t copies_max = 16;
+  static constexpr std::int32_t copies_max = 16;
 
   bool is_copy(const received_message& other) const {
     return other.msg_id() == message_.msg_id()
            && application_topic_of(other) == application_topic_of(message_);
   }
 
+  /// Without a topic, too many records are an error.
   std::vector<received_message> stored_in(const topic_name& topic) const {
+    const std::int32_t count_max = topic.value.empty() ? 64 : copies_max;
     const auto name = std::make_shared<const std::string>(broker_.name.value);
     const auto found = cluster_.try_broker<found_messages>(
-      broker_, cafmq::query_messages{topic, message_.msg_id(), copies_max});
+      broker_, cafmq::query_messages{topic, message_.msg_id(), count_max});
     if (!found && code_of(found.error()) == errc::topic_not_exist) return {};
     if (!found) refuse(broker_, found.error());
     std::vector<received_message> copies;
@@ -107,6 +113,26 @@ private:
         found_.emplace_back(facts_of_copy(copy_facts::place::scheduled, one.message)).due = one.due;
     });
     refuse_gaps(end.gaps);
+  }
+
+  bool try_scheduled() {
+    try {
+      add_scheduled();
+      return true;
+    } catch (const refused& end) {
+      if (end.why.code != errc::no_permission) throw;
+      return false;
+    }
+  }
+
+  /// That list needs a permission on all topics. A retry that has not arrived is still scheduled.
+  void infer_scheduled() {
+    std::int64_t arrived = -1;
+    for (const auto& one : std::span{found_}.subspan(static_cast<std::size_t>(first_)))
+      arrived = std::max(arrived, one.position);
+    for (const auto& one : stored_in({}))
+      if (destination_of(one) == retry_topic_of(group_) && one.commit_log_offset() > arrived)
+        found_.push_back(facts_of_copy(copy_facts::place::scheduled, one));
   }
 
   bool add_retries() {

@@ -1,6 +1,7 @@
 #include "runtime/admin/redelivery.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "actors/rules/name_rules.hpp"
@@ -96,9 +97,11 @@ void check_choice(const message_choice& choice) {
     refuse(errc::invalid_parameter, "name either ids, or conditions and a count");
 }
 
-/// Those in the retry topic may be finished by pops. It is a superset.
-std::set<std::string> ids_of_retries(const cluster_questions& cluster, const group_name& group,
-                                     const std::vector<broker_info>& masters) {
+/// Those in the retry topic may be finished by pops. It is a superset. nullopt: the user may not
+/// list them.
+std::optional<std::set<std::string>> ids_of_retries(const cluster_questions& cluster,
+                                                    const group_name& group,
+                                                    const std::vector<broker_info>& masters) {
   std::set<std::string> ids;
   const auto note = [&](const received_message& one) {
     ids.insert(one.msg_id());
@@ -117,6 +120,7 @@ std::set<std::string> ids_of_retries(const cluster_questions& cluster, const gro
         unread.first_offsets[{topic, broker.name, one.queue.id}] = one.offset.value;
     message_cursor{cluster, std::move(unread)}.read({}, ignore);
   } catch (const refused& end) {
+    if (end.why.code == errc::no_permission) return std::nullopt;
     if (end.why.code != errc::topic_not_exist) throw;
   }
   return ids;
@@ -265,7 +269,7 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
   const auto masters = cluster.find_masters().there;
   const auto retried = ids_of_retries(cluster, group, masters);
   const auto take = [&](const listed_message& one) {
-    if (retried.contains(one.message.msg_id())
+    if ((!retried || retried->contains(one.message.msg_id()))
         && std::ranges::any_of(copies_of(cluster, masters, group, one.message), is_pending))
       ++chosen.passed_over;
     else

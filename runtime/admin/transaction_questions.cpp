@@ -11,6 +11,7 @@
 #include "messages/admin/message_queries.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/half_notes.hpp"
+#include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "runtime/admin/group_facts.hpp"
 #include "runtime/admin/message_questions.hpp"
@@ -20,21 +21,29 @@ namespace cafmq::administration {
 
 namespace {
 
-/// What a half message tells, where it waits or where it is parked.
-std::optional<waiting_transaction> read(const broker_name& broker, const record_view& half) {
-  auto own = bring_back(half);
-  if (!own) return std::nullopt;
+/// What the properties of a half message tell, where it waits or where it is parked.
+waiting_transaction transaction_in(const broker_name& broker, const record_view& half) {
   const auto facts = facts_of(half);
   waiting_transaction found;
   found.broker = broker;
   found.facts.unique_key = facts.unique_key;
   found.facts.producer_group.value = facts.group;
-  found.facts.queue = own->own;
+  found.facts.queue.topic.value = own_topic_of(half.properties);
+  const auto queue = find_property(half.properties, "REAL_QID");
+  std::from_chars(queue.data(), queue.data() + queue.size(), found.facts.queue.id.value);
   found.facts.half = facts.first;
   found.facts.position = half.position;
   found.facts.since = half.born_timestamp;
   found.facts.checks = facts.checks;
   found.is_parked = half.topic == parked_topic;
+  return found;
+}
+
+/// The same with the message as consumers would get it.
+std::optional<waiting_transaction> read(const broker_name& broker, const record_view& half) {
+  auto own = bring_back(half);
+  if (!own) return std::nullopt;
+  auto found = transaction_in(broker, half);
   found.message = {byte_block{std::move(own->draft)}, 0,
                    std::make_shared<const std::string>(broker.value)};
   return found;
@@ -248,10 +257,9 @@ transaction_page visit_parked(const cluster_questions& cluster, const transactio
     record.offset = {message.queue_offset()};
     record.position = {message.commit_log_offset()};
     record.born_timestamp = message.born_timestamp();
-    if (auto parked = read({message.broker()}, record)) {
-      parked->message = message;
-      visit(*parked);
-    }
+    auto parked = transaction_in({message.broker()}, record);
+    parked.message = message;
+    visit(parked);
   });
   return page;
 }
@@ -283,7 +291,16 @@ transaction_overview open_transactions(const cluster_questions& cluster, std::in
 }
 
 transaction_overview parked_transactions(const cluster_questions& cluster, std::int32_t count_max) {
-  return overview_of(cluster, true, count_max);
+  auto all = overview_of(cluster, true, count_max);
+  for (auto& one : all.transactions) { // with their own topics
+    const auto master = cluster.masters({.broker = one.broker.value}).front();
+    const auto stored =
+      cluster.ask_broker<found_messages>(master, cafmq::view_message{one.facts.position});
+    for_each_record(stored.records.span(), [&](const record_view& record) {
+      if (auto own = read(one.broker, record)) one = std::move(*own);
+    });
+  }
+  return all;
 }
 
 /// An open one may be parked at any moment, so that is looked for last.

@@ -13,11 +13,11 @@ from harness.commands import bare_environment
 from harness.loopback import LoopbackCluster
 from harness.plans import losses_of, plan_of, run_as_planned
 from harness.ports import free_port
-from harness.remoting import must
+from harness.remoting import Connection, must, request
 from harness.single_node import SingleNode
 from harness.waiting import wait_for
 
-UPDATE_OFFSET, SEND_BACK = 15, 36  # RocketMQ: RequestCode.java
+UPDATE_OFFSET, HEARTBEAT, UNREGISTER, SEND_BACK = 15, 34, 35, 36  # RocketMQ: RequestCode.java
 DEAD, TWO_HOURS = -1, 18  # delay levels
 SETTINGS = ("store.flushDiskType=ASYNC_FLUSH", "broker.transactionTimeOut=3600000")
 WAIT = "while [ ! -e go ] && [ -e store ]; do sleep 0.1; done"
@@ -252,7 +252,8 @@ def test_a_user_needs_the_documented_permissions():
         node.cafmq("dead-letter resend billing", second, *user("owner"))
         node.cafmq("dead-letter discard billing", first, *user("owner"))
         assert dead_letters(node) == {"a": "DISCARDED", "b": "RESENT", "c": "WAITING"}
-        node.cafmq("message redeliver orders", first, "--group", "billing", *user("owner"))
+        for count in (1, 0):
+            assert node.ask("message redeliver orders", first, "--group", "billing", *user("owner"))[0]["redelivered"] == count
         assert consume(node) == ["a", "b"]
         assert states_of(node, first)["billing"] == "CONSUMED"
 
@@ -336,7 +337,14 @@ class History:
         self.commit("orders", 0)
 
     def commit(self, topic, offset):
-        must(self.node.broker_port, UPDATE_OFFSET, consumerGroup="billing", topic=topic, queueId=0, commitOffset=offset)
+        """After a restart, the broker takes a commit only from a member."""
+        member = {"groupName": "billing", "consumeType": "CONSUME_PASSIVELY", "messageModel": "CLUSTERING",
+                  "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET",
+                  "subscriptionDataSet": [{"topic": "orders", "subString": "*", "expressionType": "TAG", "subVersion": 1}]}
+        with Connection(self.node.broker_port) as broker:
+            broker.must(request(HEARTBEAT, {"clientID": "ledger", "producerDataSet": [], "consumerDataSet": [member]}))
+            broker.must(request(UPDATE_OFFSET, consumerGroup="billing", topic=topic, queueId=0, commitOffset=offset))
+            broker.must(request(UNREGISTER, clientID="ledger", consumerGroup="billing"))
 
     def add(self, topic, options, state, count):
         sizes = [1 << 20 if self.random.random() < 0.01 else int(10 ** self.random.uniform(1, 4)) for _ in range(count)]
