@@ -459,8 +459,8 @@ prepared_site_move prepare_site_move(const cluster_questions& cluster, const std
 }
 
 std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
-                                         bool is_forced, bool lowers_quorum) {
-  const auto reports = prepare_site_move(cluster, site, is_forced, lowers_quorum).carry_out();
+                                         bool is_forced) {
+  const auto reports = prepare_site_move(cluster, site, is_forced, false).carry_out();
   std::vector<site_promotion> result(reports.size());
   std::ranges::transform(reports, result.begin(), &site_move_report::outcome);
   return result;

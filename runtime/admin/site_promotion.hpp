@@ -27,6 +27,6 @@ prepared_site_move prepare_site_move(const cluster_questions& cluster, const std
 
 /// As `admin` declares it; it throws `refused`.
 std::vector<site_promotion> promote_site(const cluster_questions& cluster, const std::string& site,
-                                         bool is_forced, bool lowers_quorum = false);
+                                         bool is_forced);
 
 } // namespace cafmq::administration

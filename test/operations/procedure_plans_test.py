@@ -85,7 +85,7 @@ def test_a_restart_follows_the_order_of_its_plan(cluster):
     assert {one["node"]: one["pid"] for one in cluster.ask("cluster start nodes")} == before, "a dry run restarts nothing"
 
     restarted = cluster.ask("cluster restart nodes")
-    assert (restarted[0]["plan"], restarted[0]["result"]["state"]) == (plan, "done")
+    assert (restarted[0]["plan"], restarted[0]["outcome"]["state"]) == (plan, "done")
     assert [f"node {one['node']}" for one in restarted] == [one["subject"] for one in plan["steps"]]
     assert sorted(one["node"] for one in restarted if one["pid"] != before[one["node"]]) == names
     assert restarted[-1]["node"].startswith("broker-")

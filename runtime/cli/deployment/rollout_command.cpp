@@ -184,7 +184,7 @@ private:
   /// People see each node as soon as it is done.
   void report(const rollout_node& node, const char* word, const char* text,
               change_result& outcome) const {
-    outcome.json_lines.push_back(json_line{}.text("node", node.name).text("result", word).str());
+    outcome.json_lines.push_back(json_line{}.text("node", node.name).text("action", word).str());
     if (!options_.json) print(node.service() + text);
   }
 

@@ -171,19 +171,18 @@ void simulated_operator::move_site(session& in, const command& next) {
   const auto& name = next.what.who.front();
   is_standby_active_ = is_in_standby_site(scenario_, name);
   const auto names = broker_names(scenario_);
-  // A site with one replica of a broker name may refuse all sends otherwise.
-  const bool lowers_quorum = std::ranges::any_of(names, [&](const std::string& broker) {
+  // Such a site may refuse sends after a forced move, however often the command is repeated.
+  const bool has_lone_replica = std::ranges::any_of(names, [&](const std::string& broker) {
     return std::ranges::count(
              members_of(scenario_, broker), is_standby_active_,
              [&](const auto* one) { return is_in_standby_site(scenario_, one->name); })
            == 1;
   });
   const auto promote = [&](const cluster_questions& cluster) {
-    const auto moved =
-      administration::promote_site(cluster, is_standby_active_ ? "standby" : "first",
-                                   next.what.what == deed::force_site, lowers_quorum);
+    const auto moved = administration::promote_site(
+      cluster, is_standby_active_ ? "standby" : "first", next.what.what == deed::force_site);
     for (const auto& one : moved)
-      if (!one.problem.empty())
+      if (one.address.empty() || (!one.problem.empty() && !has_lone_replica))
         refuse(errc::service_not_available, one.broker.value + ": " + one.problem);
     // After a skip or a restart, a name server has not heard of all at once.
     if (moved.size() < names.size())

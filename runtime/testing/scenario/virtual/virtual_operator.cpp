@@ -344,6 +344,13 @@ bool virtual_performance::resend_truncated(const std::string& replica) {
     static_cast<void>(
       set_while_running(master, {"maxMessageSize=4194304", "timerMaxDelaySec=31536000",
                                  "rejectTransactionMessage=false"}));
+    const auto is_in_its_site = [&](const broker_role* one) {
+      return is_in_standby_site(story_, one->name) == is_in_standby_site(story_, master);
+    };
+    // A site with one replica refuses all sends otherwise.
+    if (has_step(story_, {deed::force_site})
+        && std::ranges::count_if(members_of(story_, broker), is_in_its_site) == 1)
+      static_cast<void>(set_while_running(master, {"minInSyncReplicas=1"}));
     return resend_truncated_on(
       cluster_.system, cluster_.broker(master), cluster_.disk(replica),
       [this](std::string message) {
