@@ -2,17 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <dlfcn.h>
 #include <new>
 #include <nghttp2/nghttp2.h>
 #include <utility>
 
 #include "messages/codec/big_endian.hpp"
-
-// From nghttp2 1.67. It is weak, because the library at run time may be newer than its header.
-// NOLINTNEXTLINE(readability-redundant-declaration)
-extern "C" [[gnu::weak]] void nghttp2_option_set_glitch_rate_limit(nghttp2_option* option,
-                                                                   std::uint64_t burst,
-                                                                   std::uint64_t rate);
 
 namespace cafmq::gateway::grpc {
 
@@ -24,6 +19,21 @@ constexpr std::int32_t connection_window_bytes = 8 * 1024 * 1024;
 constexpr std::size_t header_overhead_bytes = 32; // RFC 9113, section 6.5.2
 constexpr std::size_t stream_overhead_bytes = 1'024;
 constexpr std::uint64_t reset_frames_per_second_max = 100'000;
+
+/// In nghttp2 1.67 and 1.68, each frame with the body of a refused call counts as a glitch.
+void raise_glitch_limit(nghttp2_option* options) {
+#if NGHTTP2_VERSION_NUM >= 0x014300
+  nghttp2_option_set_glitch_rate_limit(options, reset_frames_per_second_max,
+                                       reset_frames_per_second_max);
+#else
+  // The library may be newer than its header. A weak symbol would not do: mold binds it to null.
+  using setter = void (*)(nghttp2_option*, std::uint64_t, std::uint64_t);
+  static const auto set_limit =
+    reinterpret_cast<setter>(::dlsym(RTLD_DEFAULT, "nghttp2_option_set_glitch_rate_limit"));
+  if (set_limit != nullptr)
+    set_limit(options, reset_frames_per_second_max, reset_frames_per_second_max);
+#endif
+}
 constexpr std::size_t reason_bytes_max = 1'024;
 
 nghttp2_nv header(std::string_view name, std::string_view value) {
@@ -186,10 +196,7 @@ http2_transport::http2_transport() {
     // The default also counts expired and finished calls, and allows only 33 a second.
     nghttp2_option_set_stream_reset_rate_limit(options, reset_frames_per_second_max,
                                                reset_frames_per_second_max);
-    // In 1.67 and 1.68, each frame with the body of a refused call counts as a glitch.
-    if (nghttp2_option_set_glitch_rate_limit != nullptr)
-      nghttp2_option_set_glitch_rate_limit(options, reset_frames_per_second_max,
-                                           reset_frames_per_second_max);
+    raise_glitch_limit(options);
     nghttp2_session_server_new2(&session_, table, this, options);
   }
   nghttp2_option_del(options);
