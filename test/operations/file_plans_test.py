@@ -19,9 +19,10 @@ def contents(folder):
 
 
 def plan_and_apply(folder, *words):
-    """The plan, the object of the result, and the files that were created, updated or deleted."""
+    """The plan, the last object with the result, and the files that were created, updated or deleted."""
     def ask(*more):
-        return next(one for one in json_lines(run(PROGRAM, *words, "--json", *more, cwd=folder).stdout) if "plan" in one)
+        lines = json_lines(run(PROGRAM, *words, "--json", *more, cwd=folder).stdout)
+        return next(one for one in lines if "plan" in one) | lines[-1]
 
     before = contents(folder)
     plan = ask("--dry-run")["plan"]
@@ -61,7 +62,7 @@ def stopped(cluster):
     """The folder of a stopped broker's store."""
     node = cluster.standalone(*SMALL)
     cluster.run("topic create orders --queues 1")
-    cluster.run("produce orders", text="first order\nsecond order\nthird order\n")
+    cluster.run("produce orders", text="first order\nsecond order\nthird order\nlast order\n")
     node.stop()
     return cluster.folder
 

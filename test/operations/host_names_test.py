@@ -44,7 +44,7 @@ def test_a_proxy_follows_a_broker_to_another_machine(hosts, cluster):
     first, second = namespaces.add_machine("first", "10.9.0.2"), namespaces.add_machine("second", "10.9.0.3")
     hosts.write_text("10.9.0.2 mq\n")
     cluster.start("names", NAMES)
-    lost = cluster.start("first", broker(brokerIP1="mq"), wrapper=first)
+    lost = cluster.start("first", broker(advertisedHost="mq"), wrapper=first)
     cluster.run("topic create orders")
     sender = cluster.spawn(*cluster.command_line(f"produce orders --json -n {OWN}:8080 --set protocol=ROCKETMQ --set sendMsgTimeout=40000"),
                            name="sender", stdin=subprocess.PIPE, bufsize=0)
@@ -57,7 +57,7 @@ def test_a_proxy_follows_a_broker_to_another_machine(hosts, cluster):
     namespaces.ip("link delete first")  # so that no connection is closed
     lost.kill()
     hosts.write_text("10.9.0.3 mq\n")
-    cluster.start("second", broker(brokerIP1="mq"), wrapper=second)
+    cluster.start("second", broker(advertisedHost="mq"), wrapper=second)
     cluster.await_log("it is disconnected")
     assert send(1) == "SEND_OK"
     sender.stdin.close()

@@ -36,5 +36,5 @@ def test_a_refusal_needs_no_broker(cluster, file, reason):
 
 def test_the_limit_of_the_broker(cluster):
     cluster.standalone("store.maxMessageSize=2000")
-    assert "maxMessageSize" in cluster.run("produce orders --whole", text="x" * 3_000, code=1).stderr
+    assert "3000 bytes, the limit is 2000" in cluster.run("produce orders --whole", text="x" * 3_000, code=1).stderr
     cluster.run("produce orders --whole --count 2", code=2)
