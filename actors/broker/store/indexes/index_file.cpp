@@ -48,12 +48,38 @@ bool take(const index_chain::entry& e, wall_time_ms begin_time, const index_quer
   return !query.is_full;
 }
 
-caf::expected<index_chain::entry> read_chain_entry(const index_chain& chain, std::int32_t number) {
-  std::array<std::uint8_t, entry_bytes> bytes;
-  if (auto done = chain.file->read(entry_at(chain.config, number), bytes); !done)
-    return done.error();
-  return decode_entry(bytes.data());
-}
+/// The entries of a frequent key lie close together, so one read can serve many steps of a chain.
+class entry_window {
+public:
+  entry_window(const index_chain& chain, bool reads_ahead)
+      : chain_(chain), reads_ahead_(reads_ahead) {}
+
+  caf::expected<index_chain::entry> at(std::int32_t number) {
+    if (number < first_ || number >= end_) {
+      const bool is_near = reads_ahead_ && number < first_ && first_ - number < entries_max / 4;
+      const auto first = is_near ? std::max(number + 1 - entries_max, 1) : number;
+      const auto bytes = std::span{bytes_}.first(offset_of(number + 1 - first));
+      first_ = end_ = 0;
+      if (auto done = chain_.file->read(entry_at(chain_.config, first), bytes); !done)
+        return done.error();
+      first_ = first;
+      end_ = number + 1;
+    }
+    return decode_entry(bytes_.data() + offset_of(number - first_));
+  }
+
+private:
+  static constexpr std::int32_t entries_max = 256;
+
+  static std::size_t offset_of(std::int32_t entries) {
+    return static_cast<std::size_t>(entries) * entry_bytes;
+  }
+
+  const index_chain& chain_;
+  bool reads_ahead_;
+  std::int32_t first_ = 0, end_ = 0;
+  std::array<std::uint8_t, std::size_t{entries_max} * entry_bytes> bytes_; // NOLINT(*-member-init)
+};
 
 /// The entry of the chain at which an earlier search has stopped, else `newest`. Entries are in the
 /// order of the log. Corruption can only hide it, because the caller verifies the result.
@@ -61,10 +87,11 @@ caf::expected<std::int32_t> entry_to_resume(const index_chain& chain, std::int32
                                             log_position before) {
   if (before.value == INT64_MAX) return newest;
   const auto last = std::min(newest, chain.written - 1);
+  entry_window entries{chain, false};
   std::int32_t low = 1;
   for (auto high = last + 1; low < high;) {
     const auto middle = low + (high - low) / 2;
-    const auto entry = read_chain_entry(chain, middle);
+    const auto entry = entries.at(middle);
     if (!entry) return entry.error();
     if (entry->position < before.value - 1)
       low = middle + 1;
@@ -73,7 +100,7 @@ caf::expected<std::int32_t> entry_to_resume(const index_chain& chain, std::int32
   }
   auto found = newest;
   for (; low <= last; ++low) {
-    const auto entry = read_chain_entry(chain, low);
+    const auto entry = entries.at(low);
     if (!entry) return entry.error();
     if (entry->position > before.value || entry->position < before.value - 1) break;
     if (index_format::slot_of(chain.config, entry->hash) == chain.slot) found = low;
@@ -101,9 +128,11 @@ caf::expected<void> index_chain::find(const index_query& query,
   }
   const auto resumed = entry_to_resume(*this, number, query.before);
   if (!resumed) return resumed.error();
+  constexpr std::size_t short_search_max = 64;
+  entry_window entries{*this, query.count_max > short_search_max};
   for (number = *resumed; number > 0 && number < written;) {
     if (auto intact = enter_block(block_of_entry(config, number)); !intact) return intact;
-    const auto e = read_chain_entry(*this, number);
+    const auto e = entries.at(number);
     if (!e) return e.error();
     if (verify && index_format::slot_of(config, e->hash) != slot) return corrupt_index();
     if (!take(*e, begin_time, query, found) || e->older >= number) break;
