@@ -11,7 +11,8 @@ namespace cafmq::scenario::simulated_operator_test {
 /// Broker a has three replicas, and b has one.
 chronicle history_of(const std::string& steps) {
   const auto read = read_story(R"({"controllers": 3, "lasts": "90s",
-    "brokers": {"a": {}, "a-2": {"slaveOf": "a"}, "a-3": {"slaveOf": "a"}, "b": {}},
+    "brokers": {"a": {}, "a-2": {"slaveOf": "a"}, "a-3": {"slaveOf": "a"},
+                "b": {"minInSyncReplicas": 1}},
     "topics": {"orders": {"queues": 2}},
     "clients": {"shop": {"sends": "orders", "every": "500ms"},
                 "billing-1": {"consumes": "orders", "group": "billing"}},
