@@ -17,7 +17,7 @@ from harness.remoting import Connection, must, request
 from harness.single_node import SingleNode
 from harness.waiting import wait_for
 
-UPDATE_OFFSET, HEARTBEAT, UNREGISTER, SEND_BACK = 15, 34, 35, 36  # RocketMQ: RequestCode.java
+PULL, QUERY_OFFSET, UPDATE_OFFSET, HEARTBEAT, UNREGISTER, SEND_BACK = 11, 14, 15, 34, 35, 36  # RocketMQ: RequestCode.java
 DEAD, TWO_HOURS = -1, 18  # delay levels
 SETTINGS = ("store.flushDiskType=ASYNC_FLUSH", "broker.transactionTimeOut=3600000")
 WAIT = "while [ ! -e go ] && [ -e store ]; do sleep 0.1; done"
@@ -337,13 +337,18 @@ class History:
         self.commit("orders", 0)
 
     def commit(self, topic, offset):
-        """After a restart, the broker takes a commit only from a member."""
+        """After a restart or reset, the broker takes a commit only from a member that has pulled."""
         member = {"groupName": "billing", "consumeType": "CONSUME_PASSIVELY", "messageModel": "CLUSTERING",
                   "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET",
                   "subscriptionDataSet": [{"topic": "orders", "subString": "*", "expressionType": "TAG", "subVersion": 1}]}
         with Connection(self.node.broker_port) as broker:
             broker.must(request(HEARTBEAT, {"clientID": "ledger", "producerDataSet": [], "consumerDataSet": [member]}))
-            broker.must(request(UPDATE_OFFSET, consumerGroup="billing", topic=topic, queueId=0, commitOffset=offset))
+            queue = {"consumerGroup": "billing", "topic": topic, "queueId": 0}
+            before = broker.ask(request(QUERY_OFFSET, **queue))[0].get("extFields", {}).get("offset", 0)
+            broker.ask(request(PULL, **queue, queueOffset=before, maxMsgNums=1, sysFlag=4, commitOffset=0, suspendTimeoutMillis=0,
+                               subscription="*", subVersion=1, expressionType="TAG"))
+            broker.must(request(UPDATE_OFFSET, **queue, commitOffset=offset))
+            assert broker.ask(request(QUERY_OFFSET, **queue))[0]["extFields"]["offset"] == str(offset)
             broker.must(request(UNREGISTER, clientID="ledger", consumerGroup="billing"))
 
     def add(self, topic, options, state, count):
@@ -446,7 +451,7 @@ class History:
         for name, one in self.ledger.items():
             shown = page(self.node, "message", id=name)
             groups = {group["group"]: group["state"] for group in shown["groups"]}
-            assert (name, shown["state"], groups) == (name, one.state, {"billing": one.progress} if one.progress else {})
+            assert (shown["state"], groups) == (one.state, {"billing": one.progress} if one.progress else {}), (one.receipt, shown["groups"])
             assert (shown["topic"], shown["message"]["body"] == one.body) == (one.receipt["topic"], True)
         for name in self.random.sample(list(self.ledger), 20):
             one = self.ledger[name]
