@@ -261,6 +261,9 @@ bool takes_over(const cluster_layout& before, const cluster_layout& now, const s
 /// For a machine that has left `site`.
 std::string steps_without(const init_options& options, const layout_machine& old,
                           const cluster_layout& site) {
+  auto retire = "Keep the nodes of " + old.host + " stopped, and delete "
+                + (fs::path{options.folder} / old.host).string() + ".\n";
+  if (site.machines.empty()) return retire; // the whole site has left
   const auto successor = site.successors.find(old.host);
   const auto heir = successor != site.successors.end()
                       ? *site.machine(successor->second)
@@ -274,8 +277,7 @@ std::string steps_without(const init_options& options, const layout_machine& old
                       "with --rebuild instead):\n";
   if (!is_mistyped(site, old.host))
     return (old.controller_id > 0 && site.has_replaced_controller() ? then + replace(old.host) : "")
-           + "Keep the nodes of " + old.host + " stopped, and delete "
-           + (fs::path{options.folder} / old.host).string() + ".\n";
+           + retire;
   // The replacement in which the name was mistyped is still to be done.
   if (old.controller_id > 0 && heir.controller_id == old.controller_id
       && !heir.predecessors.empty())
