@@ -56,11 +56,15 @@ exit_code report_result(const change_options& options, const change_plan& plan,
                         const change_result& outcome) {
   const auto state = outcome.state();
   const bool is_refusal = state == change_state::not_done && outcome.error.has_value();
+  // Objects that have a key `result` of their own keep it.
+  const bool is_taken = !outcome.json_lines.empty()
+                        && outcome.json_lines.front().find("\"result\":") != std::string::npos;
   if (!options.json)
     print(outcome.text);
   else if (!is_refusal || !outcome.json_lines.empty())
-    print_objects(outcome.json_lines,
-                  "\"plan\":" + json_of(plan) + ",\"result\":" + json_of(outcome));
+    print_objects(outcome.json_lines, "\"plan\":" + json_of(plan)
+                                        + (is_taken ? ",\"outcome\":" : ",\"result\":")
+                                        + json_of(outcome));
   say_each(problems_of(outcome));
   say_each(outcome.notes);
   if (outcome.error) return failed_command(*outcome.error).code;
