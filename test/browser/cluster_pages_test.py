@@ -28,7 +28,8 @@ def values(stage, key):
 
 class TestOneNode:
     @pytest.fixture(scope="class")
-    def stage(self):
+    @classmethod
+    def stage(cls):
         with Stage() as stage:
             stage.home = stage.start_alone(store=SMALL_STORE | {
                 "tieredStoreFilePath": str(stage.folder / "tier"), "tieredStoreFileReservedTime": 240}).ready["console"]
@@ -41,9 +42,6 @@ class TestOneNode:
     def test_a_setting_shows_its_loss_first(self, stage, browser):
         browser.open(f"{stage.home}/#/settings", "Settings")
         browser.click("Change a setting")
-        browser.fill("Setting", "minInSyncReplicas")
-        browser.fill("Value", "7")
-        browser.see("will refuse all sends", "dialog .plan")
         browser.fill("Setting", "brokerPermission")
         browser.fill("Value", "2")
         browser.see("30 of group billing", "dialog .loss")
@@ -108,7 +106,8 @@ class TestReplicas:
     """The tests run in their order."""
 
     @pytest.fixture(scope="class")
-    def stage(self):
+    @classmethod
+    def stage(cls):
         with Stage() as stage:
             stage.start_cluster()
             stage.home = stage.nodes["name-server-1"].ready["console"]
@@ -121,6 +120,10 @@ class TestReplicas:
         browser.open(f"{stage.home}/#/broker?address={address}", "broker-b")
         browser.click("Settings", "main")
         browser.click("Change a setting")
+        browser.fill("Setting", "minInSyncReplicas")
+        browser.fill("Value", "7")
+        browser.see("broker-b will refuse all sends", "dialog .plan")
+        assert "broker-a" not in browser.text("dialog .plan")
         browser.fill("Setting", "logLevel")
         browser.fill("Value", "warn")
         browser.see(address, "dialog .steps")
@@ -184,7 +187,8 @@ class TestReplicas:
 @pytest.mark.usefixtures("java_traffic")
 class TestUsers:
     @pytest.fixture(scope="class")
-    def stage(self):
+    @classmethod
+    def stage(cls):
         with Stage() as stage:
             port = ports.free_port()
             stage.address = f"127.0.0.1:{port}"
