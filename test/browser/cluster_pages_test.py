@@ -143,6 +143,7 @@ class TestReplicas:
         browser.click("Remove")
         browser.see("tolerate fewer failures: 0 instead of 1", "dialog .plan")
         browser.press(Keys.ESCAPE)
+        browser.until(lambda: not browser.text("dialog"), "Escape does not close the dialog")
         assert sum("controller" in one for one in stage.show()) == 3
 
     def test_missing_brokers_stay_visible(self, stage, browser):
