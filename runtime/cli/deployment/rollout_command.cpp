@@ -156,6 +156,7 @@ private:
     for (const auto& node : nodes_) {
       outcome.brokers.push_back({node.service(), change_state::not_done});
       if (!outcome.error) apply_to(node, outcome);
+      if (!node.needs_start) outcome.brokers.pop_back(); // it is no part of the change
     }
     return outcome;
   }
