@@ -6,7 +6,7 @@ import shutil
 import socket
 
 import pytest
-from harness.commands import PROGRAM, run
+from harness.commands import PROGRAM, ROOT, run
 from harness.ports import LOOPBACK, free_port
 
 STORE = {"storePathRootDir": "store", "mappedFileSizeCommitLog": 1 << 16, "mappedFileSizeConsumeQueue": 2_000, "maxHashSlotNum": 100,
@@ -161,3 +161,23 @@ def test_a_store_alone(cluster):
     assert "can open" in run(PROGRAM, "migrate", "check", cluster.folder / "store").stdout
     (cluster.folder / SECOND_SEGMENT).unlink()
     assert "is missing" in run(PROGRAM, "migrate", "check", cluster.folder / "store", code=1).stdout
+
+
+@pytest.mark.parametrize("archive", ["4.9.7-clean-stop", "5.5.0-clean-stop", "5.5.0-killed"])
+@pytest.mark.parametrize("log", ["store/commitlog", "other-disk"])
+def test_a_store_of_apache(cluster, archive, log):
+    run("tar", "-xf", ROOT / f"test/golden/rocketmq-{archive}.tar.xz", cwd=cluster.folder)
+    (cluster.folder / "store/commitlog").rename(cluster.folder / log)
+    keys = {"brokerName": "broker-a", "brokerIP1": LOOPBACK, "listenPort": free_port(), "namesrvAddr": f"{LOOPBACK}:1",
+            "storePathRootDir": "store", "storePathCommitLog": log, "mappedFileSizeCommitLog": 262_144,
+            "mappedFileSizeConsumeQueue": 4_000, "maxHashSlotNum": 500, "maxIndexNum": 400}
+    (cluster.folder / "broker.conf").write_text("".join(f"{key}={value}\n" for key, value in keys.items()))
+    before = files_in(cluster.folder)
+    assert "would run" in cluster.cafmq("migrate check broker.conf")
+    assert files_in(cluster.folder) == before
+    second = cluster.folder / log / f"{262_144:020}"
+    whole = second.read_bytes()
+    second.write_bytes(whole[:4096])
+    assert "has been truncated" in cluster.cafmq("migrate check broker.conf", code=1)
+    second.write_bytes(whole)
+    cluster.start("moved", arguments=["node", "--rocketmq-conf", "broker.conf", "--json"])
