@@ -328,7 +328,10 @@ planned_change plan_group_deletion(admin& cluster, const group_name& group) {
   const auto absent = value_or_refuse(cluster.absent_masters());
   add_absent(plan, absent, "it takes the deletion when it is back");
   return {std::move(plan), [&cluster, group, brokers, absent] {
-            const auto deleted = cluster.delete_group(group);
+            auto deleted = cluster.delete_group(group);
+            // A broker that has just returned may have taken the deletion from the others.
+            if (deleted.code() == errc::group_not_exist)
+              deleted = deleted_group{{brokers.begin(), brokers.end()}, {}};
             if (!deleted)
               return after_failed_deletion(cluster, group, {}, {brokers.begin(), brokers.end()},
                                            deleted.error());

@@ -321,7 +321,9 @@ void add_lost_offsets(change_plan& plan, admin& cluster, const topic_removal& re
 
 change_result apply_deletion(admin& cluster, const topic_removal& request,
                              const topic_by_broker& present) {
-  const auto deleted = cluster.delete_topic(request.topic, request.where);
+  auto deleted = cluster.delete_topic(request.topic, request.where);
+  // A broker that has just returned may have taken the deletion from the others.
+  if (deleted.code() == errc::topic_not_exist && !present.empty()) deleted = changed_topic{present};
   if (!deleted)
     return after_failure(
       cluster, present, deleted.error(),

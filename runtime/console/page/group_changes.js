@@ -117,7 +117,8 @@ export const deleteGroup = (group) => ({
   title: `Delete ${group}?`,
   verb: 'Delete the group',
   danger: true,
-  about: 'Its offsets, its pending retries and its dead letters will be deleted permanently. Topics keep their messages.',
+  about:
+    'Its offsets, its pending retries and its dead letters will be deleted permanently. Topics keep their messages.',
   change: 'group-delete',
   given: {group},
   then: go('groups'),

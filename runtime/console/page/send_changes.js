@@ -59,7 +59,7 @@ export function sendMessage(topic = '', original = {}) {
   for (const [property, field] of Object.entries(fieldOfProperty)) values[field] = properties[property];
   const fields = [
     {name: 'topic', label: 'Topic', isNeeded: true, when: () => !topic},
-    {name: 'body', label: 'Body', is: 'long', isNeeded: true, when: () => !bodyBase64, help: 'It is sent as one message.'},
+    {name: 'body', label: 'Body', is: 'long', isNeeded: true, when: () => !bodyBase64, help: 'It is one message.'},
     {name: 'tag', label: 'Tag'},
     {name: 'key', label: 'Keys'},
     {name: 'delay', label: 'Deliver it later', placeholder: '90s, 10m, 2h, 1d'},
