@@ -21,7 +21,9 @@ export function openDialog(title, describe, isBusy = () => false) {
     );
   dialog.setAttribute('aria-labelledby', 'dialog-title');
   const opener = document.activeElement;
-  dialog.oncancel = (event) => isBusy() && event.preventDefault();
+  dialog.oncancel = (event) => {
+    if (isBusy()) event.preventDefault();
+  };
   dialog.onclose = () => {
     window.removeEventListener('popstate', close);
     dialog.remove();
