@@ -307,7 +307,7 @@ class Walks:
     def try_dead_letters(self):
         self.page("dead-letters?group=mailer", "mailer")
         self.browser.click("Resend")
-        self.browser.fill("Number to resend, oldest first", "1")
+        self.browser.fill("Number, oldest first", "1")
         self.browser.confirm("Resend them")
         self.browser.see("1 message was resent", "#told")
 
