@@ -9,15 +9,30 @@ namespace cafmq::simulation::simulated_port_test {
 
 using namespace std::chrono_literals;
 
+/// A cluster whose only node responds to nothing.
+struct silent_cluster : simulated_cluster {
+  silent_cluster() {
+    add_name_server("names");
+    REQUIRE_FALSE(start("names"));
+    freeze("names");
+  }
+
+  void await_timeout(admin_port& port, std::chrono::milliseconds limit) const {
+    const auto batch = port.open_batch();
+    batch->receive(
+      batch->send(untyped(name_server("names")), make_message(get_cluster_info{}), limit));
+  }
+};
+
 TEST_CASE("simulated_port: parallel waits overlap in virtual time, and pass their exception on") {
-  simulated_cluster cluster;
+  silent_cluster cluster;
   simulated_port port{cluster};
   std::vector<std::size_t> ended;
   std::string caught;
   const auto task = port.start([&] {
     try {
       port.run_together(3, [&](std::size_t i) {
-        port.sleep_for(std::chrono::hours{3 - i});
+        cluster.await_timeout(port, std::chrono::seconds{3 - i});
         if (i == 1) throw std::runtime_error{"the second"};
         ended.push_back(i);
       });
@@ -25,7 +40,7 @@ TEST_CASE("simulated_port: parallel waits overlap in virtual time, and pass thei
       caught = problem.what();
     }
   });
-  cluster.system.advance(3h - 1ms);
+  cluster.system.advance(3s - 1ms);
   CHECK(ended == std::vector<std::size_t>{2});
   CHECK_FALSE(simulated_port::has_ended(*task));
   cluster.system.advance(1ms);
@@ -35,14 +50,14 @@ TEST_CASE("simulated_port: parallel waits overlap in virtual time, and pass thei
 }
 
 TEST_CASE("simulated_port: an interrupted task unwinds, and never goes on") {
-  simulated_cluster cluster;
+  silent_cluster cluster;
   simulated_port port{cluster};
   const auto held = std::make_shared<int>();
   int rounds = 0;
   auto task = port.start([&] {
     port.run_together(2, [&](std::size_t) {
       for (const auto own = std::shared_ptr{held};; ++rounds)
-        port.sleep_for(1s);
+        cluster.await_timeout(port, 1s);
     });
   });
   cluster.system.advance(2500ms);
