@@ -23,6 +23,7 @@ caf::expected<producer_table::joined> producer_table::join(const join_producer_g
                                              + " members");
     known = members_.try_emplace(client).first;
     known->second.since = now;
+    known->second.departures_before = departures_;
   } else if (known->second.sender != sender) {
     auto former = clients_.find(sender);
     const bool was_replaced = former != clients_.end() && former->second.contains(client);
@@ -41,7 +42,8 @@ caf::expected<producer_table::joined> producer_table::join(const join_producer_g
                    std::move(may_decide),
                    {stored_sender_name(client.value), stored_sender_name(request.address),
                     stored_sender_name(request.application)},
-                   known->second.since};
+                   known->second.since,
+                   known->second.departures_before};
   clients_[sender].insert(client);
   return result;
 }
@@ -51,7 +53,9 @@ void producer_table::leave(const client_id& client, process sender) {
   if (mine == clients_.end() || mine->second.erase(client) == 0) return;
   if (mine->second.empty()) clients_.erase(mine);
   auto known = members_.find(client);
-  if (known != members_.end() && known->second.sender == sender) members_.erase(known);
+  if (known == members_.end() || known->second.sender != sender) return;
+  members_.erase(known);
+  ++departures_;
 }
 
 void producer_table::end(process sender) {
@@ -73,10 +77,13 @@ transactions_checked producer_table::choose_checker(const find_producer& transac
   auto best = sender_match::in_doubt;
   std::vector<const client_id*> closest;
   for (const auto& [client, one] : members_) {
-    const auto match =
-      planted(bug::ask_any_producer)
-        ? sender_match::same_application
-        : match_sender(transaction, one.identity, now - one.since > transaction.age);
+    // A half message that was held up can arrive after its sender's successor has joined. That
+    // sender has then never left this table.
+    const bool has_run_beside =
+      now - one.since > transaction.age && departures_ > one.departures_before;
+    const auto match = planted(bug::ask_any_producer)
+                         ? sender_match::same_application
+                         : match_sender(transaction, one.identity, has_run_beside);
     if (match < best || !one.can_answer(transaction.topic)) continue;
     if (std::exchange(best, match) < match) closest.clear();
     closest.push_back(&client);

@@ -61,6 +61,7 @@ private:
     topic_permission may_decide;
     producer_identity identity;
     time_point since{};
+    std::int64_t departures_before = 0; ///< `departures_` at that time
 
     bool can_answer(const topic_name& topic) const {
       return has_answers && (!may_decide || may_decide(topic));
@@ -70,6 +71,7 @@ private:
   std::size_t members_max_;
   std::chrono::milliseconds timeout_;
   std::map<client_id, member> members_;
+  std::int64_t departures_ = 0; ///< of members
   /// As whom each process has joined; also those ids that another one has taken over since.
   std::map<process, std::set<client_id>> clients_;
 };
