@@ -164,6 +164,16 @@ private:
            && end_of(number_of(half.name())) == transaction_state::commit;
   }
 
+  /// An attempt was stored on a broker that then had no master. When a retry came after the window,
+  /// another send could hold the key.
+  bool may_repeat_later_send(const keyed_send& send) const {
+    const auto& receipt = *send.receipt;
+    return std::ranges::all_of(send.holding_records(), [&](const audit_entry* own) {
+      return own->place.offset != receipt.place.offset
+             && latest(receipt) - own->length >= window_of(of_, send.role().topic);
+    });
+  }
+
   void check_receipt(const keyed_send& send, const send_list& others) {
     const auto& receipt = *send.receipt;
     const bool is_half = send.role().transactions;
@@ -178,7 +188,8 @@ private:
     };
     if (is_half && !is_committed(send)) return;
     dropped_.examine();
-    if (is_stored_in_time(send.taken)) {
+    const bool is_stored = is_stored_in_time(send.taken);
+    if (is_stored && (is_half || !may_repeat_later_send(send))) {
       if (receipt.is_repeat && !is_half) complain("is stored, and its result says is_repeat");
       return;
     }
@@ -196,7 +207,9 @@ private:
           holder = first;
       }
     // The ledger decides whether its own record could be lost.
-    if (holder == nullptr && (problem.empty() || send.first(fact::destroyed) || send.lost)) return;
+    if (holder == nullptr
+        && (is_stored || problem.empty() || send.first(fact::destroyed) || send.lost))
+      return;
     if (holder == nullptr)
       complain("is not stored, although " + problem);
     else if (send.client->sdk.empty() && !is_half && !receipt.is_repeat)
