@@ -331,6 +331,7 @@ caf::result<send_receipt> take_send(pointer self, local_send& batch) {
 void take_held(pointer self, local_send& batch, send_responder promise) {
   auto& broker = self->state;
   auto go_on = answer_with(self, promise);
+  if (batch.was_accepted && !batch.only_finds) return go_on(batch, admit_due(self, batch));
   auto refused = check_door(self, batch);
   const auto* topic = refused ? nullptr : broker.topics->find_open(batch.topic);
   if (topic != nullptr) return go_on(batch, admit(self, *topic, batch));
@@ -370,7 +371,11 @@ caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
   if (due.moves) return move_timers(self, due);
   auto queue = admit_due(self, due.batch);
   if (!queue) return queue.error();
-  return self->delegate(*queue, std::move(due.batch));
+  const auto why = self->state.layouts->check_peers(due.batch);
+  if (!why) return self->delegate(*queue, std::move(due.batch));
+  auto promise = self->make_response_promise<send_receipt>();
+  self->state.layouts->defer(std::move(due.batch), promise, why);
+  return promise;
 }
 
 void take_moved(pointer self, local_send& batch, send_promise promise) {

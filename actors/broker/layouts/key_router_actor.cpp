@@ -52,8 +52,26 @@ struct key_router::open_send {
   std::size_t open = 0; ///< messages
 };
 
+/// A change of homes can leave an open transaction here. Its key needs a referral if it will
+/// outlast the time in which all brokers are asked.
+bool key_router::is_commit_away_from_home(const local_send& batch) {
+  if (batch.key_window.count() == 0 || batch.only_searches) return false;
+  const auto layout = ports_.layout(batch.topic);
+  if (layout.record == nullptr
+      || broker_.wall_time() + std::chrono::milliseconds{batch.key_window}.count()
+           < layout.record->keys_until)
+    return false;
+  bool is_away = false;
+  for_each_record(batch.drafts.span(), [&](const record_view& draft) {
+    const auto* home = home_of(layout, batch.topic, draft);
+    is_away |= home != nullptr && home->broker.value != layout.record->broker;
+  });
+  return is_away;
+}
+
 bool key_router::is_needed(const local_send& batch) {
   if (batch.only_finds) return true;
+  if (batch.was_accepted) return is_commit_away_from_home(batch);
   if (batch.producer_group.value == tools_group) return false; // it is resent where it was
   if (is_searched_by_id(batch)
       && (retries_.may_be_retry_from_elsewhere(batch) || retries_.is_busy(batch.topic)))
@@ -172,9 +190,9 @@ void key_router::search_and_store(const part& some, const layout_in_force& layou
     const auto rest = take_found(some, found);
     // A message group goes on only behind all its earlier messages.
     const auto failed = std::ranges::find_if(found.messages, &stored_message::problem);
-    auto why = problem || failed == found.messages.end() || !has_message_group(batch)
-                 ? problem
-                 : failure_among({failed, 1});
+    auto why = batch.was_accepted ? caf::error{} : problem; // a commit cannot be refused
+    if (!why && failed != found.messages.end() && has_message_group(batch))
+      why = failure_among({failed, 1});
     if (!why && broker_.now() > some.of->until + referral_margin / 2)
       why = make_error(errc::system_busy, "the search for the deduplication key took too long");
     // By a newer layout, another broker can have stored the key since it was asked.
@@ -262,7 +280,10 @@ void key_router::count_ended(const part& some) {
   const auto fails_alike = [&](const stored_message& one) {
     return one.problem != 0 && one.problem == all.front().problem;
   };
-  if (std::ranges::all_of(all, fails_alike))
+  const auto is_failed = [](const stored_message& one) { return one.problem != 0; };
+  // A broker takes any receipt for the delivery of all its messages.
+  if (std::ranges::all_of(all, fails_alike)
+      || (send.batch.was_accepted && std::ranges::any_of(all, is_failed)))
     send.to.deliver(failure_among(all));
   else
     send.to.deliver(receipt_of(send.result, std::move(all)));

@@ -62,6 +62,7 @@ private:
     bool is_in_doubt = false; ///< another broker may have stored them
   };
 
+  bool is_commit_away_from_home(const local_send& batch);
   void route(const part& some);
   void route_later(const part& some, const caf::error& why);
   void forward(part some, const queue_route& home, std::int64_t version);

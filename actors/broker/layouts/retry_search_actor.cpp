@@ -32,7 +32,8 @@ std::set<std::string_view> ids_of(const send_batch& batch) {
 retry_search::id_route& retry_search::route_of(const send_batch& batch) {
   auto& route = routes_[batch.topic];
   if (route.fingerprint != batch.id_brokers)
-    route = {batch.id_brokers, broker_.now() + retries_searched_for};
+    route = {
+      batch.id_brokers, broker_.now() + retries_searched_for, {}, std::move(route.searchers)};
   return route;
 }
 
@@ -76,8 +77,11 @@ void retry_search::find(const local_send& batch, on_result then) {
     if (one->has_ended) return;
     auto brokers = found ? std::move(*found) : std::set<broker_name>{};
     brokers.erase(one->request.searcher);
-    if (const auto route = routes_.find(one->request.topic); route != routes_.end())
+    if (const auto route = routes_.find(one->request.topic); route != routes_.end()) {
+      for (const auto& [searcher, time] : route->second.searchers)
+        if (broker_.now() < time + retries_searched_for) brokers.insert(searcher);
       route->second.others = brokers;
+    }
     ask_all(one, std::move(brokers));
   });
 }
@@ -86,7 +90,9 @@ void retry_search::find(const local_send& batch, on_result then) {
 /// another broker counts like such a send.
 void retry_search::yield_to(const send_batch& searched) {
   if (searched.sender_code == 0) return;
-  if (auto& others = route_of(searched).others) others->insert(searched.searcher);
+  auto& route = route_of(searched);
+  route.searchers[searched.searcher] = broker_.now();
+  if (route.others) route.others->insert(searched.searcher);
   if (!is_busy(searched.topic)) return;
   const auto ids = ids_of(searched);
   const auto is_searched = [&](std::string_view id) { return ids.contains(id); };
@@ -154,8 +160,8 @@ void retry_search::ask(const search_ptr& one, const broker_name& broker) {
         merge_finding(found.messages[i], response->messages[i]);
     } else if (!response) {
       const auto code = code_of(response.error());
-      if (response.error().category() != error_category || code == errc::service_not_available
-          || code == errc::system_busy)
+      if (code == errc::broker_not_exist || response.error().category() != error_category
+          || code == errc::service_not_available || code == errc::system_busy)
         return call_later_(retry_search_interval, [=, this] { // until `await_masters` ends it
           if (!one->has_ended && one->open.contains(broker)) ask(one, broker);
         });

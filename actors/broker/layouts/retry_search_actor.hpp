@@ -58,6 +58,8 @@ private:
     std::optional<std::int64_t> fingerprint = 0; ///< nullopt: it is forgotten
     time_point searched_until{};
     std::optional<std::set<broker_name>> others{}; ///< nullopt: not looked up yet
+    /// Who has searched here, and when. A name server that has missed a change may not list them.
+    std::map<broker_name, time_point> searchers{};
   };
 
   id_route& route_of(const send_batch& batch);
