@@ -258,7 +258,7 @@ public:
                                                     int count_max = 32);
 
 private:
-  friend const cluster_questions& questions_of(const admin& cluster);
+  friend const cluster_questions& requests_of(const admin& cluster);
 
   std::unique_ptr<cluster_questions> cluster_;
 };

@@ -237,7 +237,7 @@ private:
 };
 
 /// For operations that are no part of the public API.
-inline const cluster_questions& questions_of(const admin& cluster) { return *cluster.cluster_; }
+inline const cluster_questions& requests_of(const admin& cluster) { return *cluster.cluster_; }
 
 /// Whether an operation for these brokers concerns this one.
 bool is_chosen(const broker_choice& where, const cluster_name& cluster, const broker_name& broker);

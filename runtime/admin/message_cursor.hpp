@@ -107,7 +107,7 @@ struct listed_message {
 /// Merges the queues, key indexes or timers of all masters, in memory that does not grow with the
 /// number of messages. A list of queues ends with the messages that were there at its start.
 ///
-///     message_cursor cursor{questions_of(admin), {.topic = {"orders"}, .key = "customer-7"}};
+///     message_cursor cursor{requests_of(admin), {.topic = {"orders"}, .key = "customer-7"}};
 ///     const auto end = cursor.read({}, [](const listed_message& one) { ... });
 ///
 /// Call it inside `result_of`. A broker that cannot be asked is a gap. It throws `refused` with

@@ -62,7 +62,7 @@ listed_page read_page(page_ground& ground, const page_request& request, message_
     std::clamp<std::int64_t>(request.number_or("count", limits.count), 1, limits.count);
   std::vector<std::string> rows;
   auto end = result_of([&] {
-    return message_cursor{questions_of(ground.watch.cluster()), std::move(query),
+    return message_cursor{requests_of(ground.watch.cluster()), std::move(query),
                           request.field_or("after", "")}
       .read(limits, [&](const listed_message& one) { rows.push_back(write_row(one)); });
   });

@@ -40,7 +40,7 @@ std::string show_message(page_ground& ground, const page_request& request) {
 std::string dead_letters_of_group(page_ground& ground, const page_request& request,
                                   const group_name& group) {
   const auto index = value_of(result_of([&] {
-    return administration::index_dead_letters(questions_of(ground.watch.cluster()), group);
+    return administration::index_dead_letters(requests_of(ground.watch.cluster()), group);
   }));
   const administration::message_choice choice{.key = request.field_or("key", ""),
                                               .tags = request.field_or("tags", ""),

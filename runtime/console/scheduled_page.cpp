@@ -34,7 +34,7 @@ json_line next_due_line(page_ground& ground, const page_request& request, messag
     return own(message) && request.may_read(message);
   };
   const auto found = value_of(result_of([&] {
-    return administration::earliest_scheduled(questions_of(ground.watch.cluster()), query,
+    return administration::earliest_scheduled(requests_of(ground.watch.cluster()), query,
                                               static_cast<std::size_t>(interactive_page.count),
                                               of_each_broker);
   }));

@@ -63,7 +63,7 @@ std::string find_messages(page_ground& ground, const page_request& request) {
   if (query.topic.value.empty()) {
     const auto& key = request.field("key");
     const auto found = value_of(result_of([&] {
-      return administration::topics_with_key(questions_of(cluster), key, request.may_read);
+      return administration::topics_with_key(requests_of(cluster), key, request.may_read);
     }));
     return page_line({.gaps = found.gaps}, {}).texts("topics", found.topics).str();
   }

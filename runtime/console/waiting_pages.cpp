@@ -25,7 +25,7 @@ std::string show_transactions(page_ground& ground, const page_request& request) 
   std::vector<std::string> rows;
   const auto found = value_of(result_of([&] {
     return administration::visit_transactions(
-      questions_of(ground.watch.cluster()), query,
+      requests_of(ground.watch.cluster()), query,
       [&](const waiting_transaction& one) { rows.push_back(transaction_row(request, one)); });
   }));
   return page_line(found.end, rows).number("total", found.total).str();

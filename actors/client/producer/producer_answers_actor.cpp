@@ -56,7 +56,7 @@ void producer_state::begin_to_answer(const answer_checks& from) {
 }
 
 void producer_state::check(const check_transactions& request) {
-  for (auto& question : questions_of(request)) {
+  for (auto& question : requests_of(request)) {
     if (checker)
       ask(std::move(question));
     else if (parts->transactions.ask)

@@ -22,7 +22,7 @@ void append(std::vector<transaction_ending>& to, std::vector<transaction_ending>
 
 } // namespace
 
-std::vector<transaction_question> questions_of(const check_transactions& check) {
+std::vector<transaction_question> requests_of(const check_transactions& check) {
   std::vector<transaction_question> questions;
   auto rest = check.records.span();
   for (const auto half : check.halves) {

@@ -33,7 +33,7 @@ struct transaction_question {
   check_transaction of;
   transaction_ending answer; ///< without a state
 };
-std::vector<transaction_question> questions_of(const check_transactions& check);
+std::vector<transaction_question> requests_of(const check_transactions& check);
 
 /// Brings endings to their brokers: one request is under way to each, and others gather meanwhile.
 /// What a broker does not take is repeated until its deadline. Then the broker will ask.

@@ -105,7 +105,7 @@ planned_change with_delivery(const user_directory& users, change_plan plan, acce
   const auto& cluster = users.brokers().front().cluster;
   const auto absent = value_or_refuse(users.cluster().absent_masters({.cluster = cluster.value}));
   add_absent(plan, absent, taken_later);
-  const auto known = questions_of(users.cluster()).info();
+  const auto known = requests_of(users.cluster()).info();
   std::vector<broker_outcome> offline;
   for (const auto* replicas : {&known.missing, &known.stopped_slaves})
     for (const auto& one : *replicas)
@@ -141,7 +141,7 @@ std::string password_to_show(const user_alteration& wanted) {
 
 void add_lockout(change_plan& plan, const user_directory& users, const std::string& name,
                  const std::string& who) {
-  const bool is_own = questions_of(users.cluster()).config().access_key == name;
+  const bool is_own = requests_of(users.cluster()).config().access_key == name;
   plan.warnings.push_back(who + " will be refused" + (is_own ? "; you are this user" : ""));
   plan.is_dangerous = true;
 }

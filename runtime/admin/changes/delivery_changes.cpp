@@ -58,7 +58,7 @@ change_result send_chosen(admin& cluster, const group_name& group, const chosen_
     try {
       for (const auto& [queue, ranges] : chosen.ranges)
         if (queue.broker == broker)
-          administration::redeliver(questions_of(cluster), group, queue, ranges, done);
+          administration::redeliver(requests_of(cluster), group, queue, ranges, done);
       outcome.brokers.push_back({broker.value});
       if (done.sent < planned.sent)
         outcome.brokers.back() = {broker.value, change_state::partly_done,
@@ -171,8 +171,8 @@ change_result resolve_now(admin& cluster, const resolution_request& request) {
 
 planned_change plan_dead_letters(admin& cluster, const dead_letter_request& request) {
   const auto& group = request.group;
-  const auto index = administration::index_dead_letters(questions_of(cluster), group);
-  const auto chosen = administration::choose_dead_letters(questions_of(cluster), index,
+  const auto index = administration::index_dead_letters(requests_of(cluster), group);
+  const auto chosen = administration::choose_dead_letters(requests_of(cluster), index,
                                                           request.choice, request.discards);
   check_range_limit(index, chosen);
   change_plan plan{(request.discards ? "discard" : "resend")
@@ -217,7 +217,7 @@ planned_change plan_redelivery(admin& cluster, const redelivery_request& request
   const auto known = value_or_refuse(cluster.describe_group(group));
   change_plan plan{"redeliver messages of topic " + topic.value + " to group " + group.value};
   check_takes_retries(cluster, group, known, plan);
-  const auto chosen = administration::choose_messages(questions_of(cluster), topic, group, choice);
+  const auto chosen = administration::choose_messages(requests_of(cluster), topic, group, choice);
   std::int64_t superseded = 0;
   for (const auto& [broker, counts] : counts_by_broker(chosen)) {
     if (counts.sent > 0)
@@ -256,8 +256,7 @@ planned_change plan_redelivery(admin& cluster, const redelivery_request& request
 planned_change plan_resolution(admin& cluster, const resolution_request& request) {
   const auto id = administration::spellings_of_id(request.id);
   resolution_request wanted{id.empty() ? request.id : id.front(), request.commits};
-  const auto [end, found] =
-    administration::outcome_of_transaction(questions_of(cluster), wanted.id);
+  const auto [end, found] = administration::outcome_of_transaction(requests_of(cluster), wanted.id);
   const auto& topic = found.facts.queue.topic;
   const std::string verb = request.commits ? "commit" : "roll back";
   change_plan plan{verb + " the transaction of message " + wanted.id};

@@ -59,7 +59,7 @@ change_result start_drain(const cluster_questions& cluster, const drain_request&
 } // namespace
 
 planned_change plan_drain(admin& cluster, const drain_request& request, drain_start* reached) {
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   const auto& name = request.broker.value;
   auto chosen = request;
   chosen.target = administration::drain_target(asked, request.broker, request.target);
@@ -88,7 +88,7 @@ planned_change plan_drain(admin& cluster, const drain_request& request, drain_st
 }
 
 planned_change plan_drain_cancellation(admin& cluster, const broker_name& broker) {
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   const auto& name = broker.value;
   auto wanted = administration::drain_cancellation();
   wanted.only_checks = true;

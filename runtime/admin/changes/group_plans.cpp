@@ -60,7 +60,7 @@ struct group_on_master {
 
 std::vector<group_on_master> group_on_masters(admin& cluster, const group_name& group) {
   if (const auto named = check_name(group); !named) refuse(named.error());
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   std::vector<group_on_master> all;
   for (const auto& master : asked.masters())
     all.push_back({master, result_of([&] {
@@ -96,7 +96,7 @@ change_result update_on_masters(admin& cluster, const std::vector<group_on_maste
   whole.is_new = true;
   for (const auto& [master, known] : masters) {
     auto one = result_of([&, &master = master] {
-      return questions_of(cluster).ask_broker<group_updated>(master, request);
+      return requests_of(cluster).ask_broker<group_updated>(master, request);
     });
     if (one) {
       whole = {std::move(one->settings), whole.is_new && one->is_new};
@@ -150,7 +150,7 @@ void describe_update(change_result& outcome, const group_update& request,
 }
 
 void describe_lane(change_result& outcome, admin& cluster, const lane_update& request) {
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   const auto lanes = administration::lanes_of(asked, asked.masters(), request.lane).groups;
   const auto now = std::ranges::find(lanes, request.lane, &lane_status::group);
   if (now == lanes.end()) {
@@ -207,7 +207,7 @@ change_result deletion_result(const deleted_group& deleted,
 change_result after_failed_deletion(admin& cluster, const group_name& group,
                                     const topic_name& topic,
                                     const std::vector<broker_name>& brokers, const failure& why) {
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   change_result outcome{.error = why};
   for (const auto& broker : brokers) {
     const auto now = result_of([&] {
@@ -269,7 +269,7 @@ planned_change plan_group_update(admin& cluster, const group_update& request) {
 result<std::map<broker_name, named_values>> group_values_by_broker(admin& cluster,
                                                                    const group_name& group) {
   return result_of([&] {
-    const auto& asked = questions_of(cluster);
+    const auto& asked = requests_of(cluster);
     const auto masters = asked.masters();
     const auto known = asked.ask_all<group_config>(masters, get_group_config{group});
     std::map<broker_name, named_values> values;
@@ -284,7 +284,7 @@ result<std::map<broker_name, named_values>> group_values_by_broker(admin& cluste
 planned_change plan_lane_update(admin& cluster, const lane_update& request) {
   const auto& [parent, lane, change] = request;
   const auto sent =
-    administration::checked_lane_request(questions_of(cluster), parent, lane, change);
+    administration::checked_lane_request(requests_of(cluster), parent, lane, change);
   const auto masters = group_on_masters(cluster, lane);
   using verb = lane_alteration::verb;
   const auto* const action = change.action == verb::create ? "create"

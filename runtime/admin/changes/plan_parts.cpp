@@ -58,7 +58,7 @@ partial_count count_scheduled(admin& cluster, const topic_name& topic,
                               const std::set<broker_name>& brokers) {
   const auto counted = result_of([&] {
     partial_count all;
-    message_cursor cursor{questions_of(cluster),
+    message_cursor cursor{requests_of(cluster),
                           administration::list_of_scheduled({.topic = topic})};
     const auto end = cursor.read({.time = std::chrono::seconds{2}}, [&](const listed_message& one) {
       all.count += brokers.contains({std::string{one.message.broker()}}) ? 1 : 0;

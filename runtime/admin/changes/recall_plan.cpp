@@ -80,7 +80,7 @@ change_result recall_surveyed(admin& cluster, const recall_request& request,
     add_recalled(outcome, id, *recalled);
     ++recalled_on[broker];
   };
-  const auto end = message_cursor{questions_of(cluster), seen.query}.read({}, recall);
+  const auto end = message_cursor{requests_of(cluster), seen.query}.read({}, recall);
   for (const auto& [broker, count] : recalled_on)
     outcome.brokers.push_back({broker});
   const auto missed = seen.count - std::ssize(outcome.json_lines);
@@ -152,7 +152,7 @@ planned_change plan_recall(admin& cluster, const recall_request& request) {
   try {
     for (const auto& key : request.id.empty() ? std::vector{request.key}
                                               : administration::spellings_of_id(request.id))
-      if (seen.newest.empty()) seen = survey_recall(questions_of(cluster), request, key);
+      if (seen.newest.empty()) seen = survey_recall(requests_of(cluster), request, key);
   } catch (const refused& end) {
     if (end.why.code != errc::no_permission || request.id.empty()) throw;
     return plan_unseen_recall(cluster, administration::spellings_of_id(request.id).front(),

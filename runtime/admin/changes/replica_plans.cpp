@@ -110,7 +110,7 @@ planned_change plan_master_change(admin& cluster, const master_choice& wanted) {
   using namespace replica_plans;
   const auto& name = wanted.broker.value;
   const auto found = administration::preview_promotion(
-    questions_of(cluster), wanted.broker, wanted.member, wanted.is_forced, wanted.address);
+    requests_of(cluster), wanted.broker, wanted.member, wanted.is_forced, wanted.address);
   const auto replica = "replica " + std::to_string(wanted.member);
   change_plan plan{.summary = "make " + replica + " the master of " + name};
   if (found.current) plan.assumptions["master epoch"] = std::to_string(found.current->epoch);
@@ -136,7 +136,7 @@ planned_change plan_master_change(admin& cluster, const master_choice& wanted) {
 planned_change plan_forgetting(admin& cluster, const broker_name& broker,
                                const std::string& address) {
   using namespace replica_plans;
-  const auto& requests = questions_of(cluster);
+  const auto& requests = requests_of(cluster);
   auto absent = administration::find_absent_replicas(requests, broker, address);
   std::ranges::sort(absent.replicas, {}, &missing_broker::address);
   change_plan plan{.summary = address.empty()
@@ -164,7 +164,7 @@ planned_change plan_forgetting(admin& cluster, const broker_name& broker,
 planned_change plan_controller_change(admin& cluster, const std::vector<std::string>& added,
                                       const std::vector<std::string>& removed) {
   using namespace replica_plans;
-  const auto found = administration::preview_controller_set(questions_of(cluster), added, removed);
+  const auto found = administration::preview_controller_set(requests_of(cluster), added, removed);
   const auto& [leader, now, before, after] = found;
   change_plan plan{.summary = added.empty()     ? "remove controllers"
                               : removed.empty() ? "add controllers"

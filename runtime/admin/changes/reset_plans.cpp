@@ -94,7 +94,7 @@ plan_loss skipped_loss(admin& cluster, const group_reset& request, const group_m
 /// A broker responds to a reset when the members have released the queues.
 broker_outcome reset_on_broker(admin& cluster, const broker_name& broker,
                                const reset_offsets& request, change_result& outcome) {
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   std::optional<broker_info> master;
   const auto done = result_of([&] {
     master = asked.masters({.broker = broker.value}).front();
@@ -162,7 +162,7 @@ const group_queue& position_in(const consumer_group& group, const message_queue&
 std::optional<received_message> next_selected(admin& cluster, const consumer_group& group,
                                               const message_queue& queue) {
   constexpr int requests_max = 64, batch = 64;
-  const auto& asked = questions_of(cluster);
+  const auto& asked = requests_of(cluster);
   const auto master = asked.masters({.broker = queue.broker.value}).front();
   std::map<group_name, group_settings> settings;
   const auto settings_of = [&](const group_name& one) {

@@ -187,7 +187,7 @@ change_result after_failure(admin& cluster, change_settings wanted, const change
   wanted.only_checks = true;
   for (const auto& [broker, changes] : planned.replicas) {
     if (changes.empty()) continue;
-    const auto left = questions_of(cluster).try_broker<settings_changed>(broker, wanted);
+    const auto left = requests_of(cluster).try_broker<settings_changed>(broker, wanted);
     outcome.brokers.push_back({broker.name.value + " at " + broker.address,
                                !left                   ? change_state::unknown
                                : left->changes.empty() ? change_state::done

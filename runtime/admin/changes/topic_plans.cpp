@@ -22,7 +22,7 @@ using topic_by_broker = std::map<broker_name, topic_config>;
 result<std::optional<topic_config>> topic_at(admin& cluster, const broker_info& master,
                                              const topic_name& topic) {
   return result_of([&]() -> std::optional<topic_config> {
-    auto known = questions_of(cluster).try_broker<topic_configs>(master, get_topic_configs{topic});
+    auto known = requests_of(cluster).try_broker<topic_configs>(master, get_topic_configs{topic});
     if (!known && code_of(known.error()) != errc::topic_not_exist) refuse(master, known.error());
     if (!known || known->topics.empty()) return std::nullopt;
     return std::move(known->topics.front());
@@ -34,7 +34,7 @@ topic_by_broker topic_on_masters(admin& cluster, const topic_name& topic,
                                  const broker_choice& where) {
   if (topic.value.empty()) refuse(check_name(topic).error());
   topic_by_broker found;
-  for (const auto& master : questions_of(cluster).masters(where))
+  for (const auto& master : requests_of(cluster).masters(where))
     if (auto known = value_or_refuse(topic_at(cluster, master, topic)))
       found.emplace(master.name, std::move(*known));
   return found;
@@ -62,7 +62,7 @@ void warn_of_retention(change_plan& plan, const topic_alteration& change) {
 void refuse_mixed_windows(admin& cluster, const topic_name& topic, const topic_alteration& change,
                           const broker_choice& where) {
   if (!change.deduplication_window || (where.broker.empty() && where.cluster.empty())) return;
-  const auto chosen = questions_of(cluster).masters(where);
+  const auto chosen = requests_of(cluster).masters(where);
   for (const auto& [broker, config] : value_or_refuse(cluster.topic_settings(topic)))
     if (std::ranges::count(chosen, broker, &broker_info::name) == 0
         && deduplication_window_of(config) != *change.deduplication_window)
@@ -152,7 +152,7 @@ change_state state_of_creation(admin& cluster, const topic_name& topic, const br
                                const ensured_topic::on_broker& part) {
   if (part.outcome == topic_outcome::differs || part.missing_ms) return change_state::not_done;
   if (part.outcome != topic_outcome::failed) return change_state::done;
-  const auto masters = result_of([&] { return questions_of(cluster).masters({"", broker.value}); });
+  const auto masters = result_of([&] { return requests_of(cluster).masters({"", broker.value}); });
   if (!masters) return change_state::unknown;
   const auto now = topic_at(cluster, masters->front(), topic);
   const bool is_absent = now ? !now->has_value() : now.code() == errc::no_permission;
@@ -162,7 +162,7 @@ change_state state_of_creation(admin& cluster, const topic_name& topic, const br
 change_result apply_creation(admin& cluster, const topic_creation& request) {
   using administration::cleanup_policy;
   auto ensured = administration::ensure_topic(
-    questions_of(cluster), request.topic, request.settings, request.where,
+    requests_of(cluster), request.topic, request.settings, request.where,
     request.is_compacted ? cleanup_policy::compaction : cleanup_policy::any);
   change_result outcome;
   note_route(outcome, ensured.routed);
@@ -353,7 +353,7 @@ void add_absent_now(change_result& outcome, admin& cluster, const topic_name& to
 planned_change plan_topic_creation(admin& cluster, const topic_creation& request) {
   if (const auto named = check_name(request.topic); !named) refuse(named.error());
   change_plan plan{.summary = "create topic " + request.topic.value};
-  const auto masters = questions_of(cluster).masters(request.where);
+  const auto masters = requests_of(cluster).masters(request.where);
   const auto absent = value_or_refuse(cluster.absent_masters(request.where));
   refuse_mixed_windows(cluster, request.topic, request.settings, request.where);
   // A compacted topic stays on its brokers, since its keys would change their queues.

@@ -223,7 +223,7 @@ void draw_controllers(const cluster_report& report, std::vector<std::vector<std:
 } // namespace
 
 result<cluster_report> look_at(admin& cluster, const std::vector<std::string>& controllers) {
-  return result_of([&] { return report_of_cluster(questions_of(cluster), controllers); });
+  return result_of([&] { return report_of_cluster(requests_of(cluster), controllers); });
 }
 
 cluster_report report_of_cluster(const cluster_questions& cluster,

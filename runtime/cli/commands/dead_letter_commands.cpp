@@ -84,7 +84,7 @@ exit_code print_dead_letters(const letter_options& options, bool as_json) {
   if (options.all) titles.insert(titles.end() - 1, "state");
   row_printer rows{std::move(titles)};
   const auto end = value_or_fail(result_of([&] {
-    const auto index = administration::index_dead_letters(questions_of(cluster), {options.group});
+    const auto index = administration::index_dead_letters(requests_of(cluster), {options.group});
     const auto add = [&](const listed_message& one) {
       if (as_json) return rows.add_line(dead_letter_line(options, index, one.message));
       auto row = dead_letter_row(one.message);
@@ -93,7 +93,7 @@ exit_code print_dead_letters(const letter_options& options, bool as_json) {
       rows.add_row(std::move(row));
     };
     return index.read(
-      questions_of(cluster), choice.applied_to(index.query(options.all)),
+      requests_of(cluster), choice.applied_to(index.query(options.all)),
       {.count = as_json || choice.count_max < INT64_MAX ? choice.count_max : listed_max}, add);
   }));
   rows.flush();
@@ -125,11 +125,11 @@ exit_code list_letters(const letter_options& options) {
 exit_code show_letter(const letter_options& options) {
   auto cluster = open_admin(options);
   print(value_or_fail(result_of([&] {
-    const auto index = administration::index_dead_letters(questions_of(cluster), {options.group});
+    const auto index = administration::index_dead_letters(requests_of(cluster), {options.group});
     std::optional<received_message> newest;
     std::vector<list_gap> gaps;
     const bool has_any = administration::visit_dead_letters_with_id(
-      questions_of(cluster), index, options.id, gaps, [&](const listed_message& one) {
+      requests_of(cluster), index, options.id, gaps, [&](const listed_message& one) {
         if (options.all || index.state_of(one.message) == dead_letter_state::waiting)
           newest = one.message;
       });

@@ -44,7 +44,7 @@ drain_status watch_drain(const drain_options& options, admin& cluster, stop_sign
     return can_stop;
   };
   return value_or_fail(result_of([&] {
-    return administration::await_drain(questions_of(cluster), {options.broker}, is_enough);
+    return administration::await_drain(requests_of(cluster), {options.broker}, is_enough);
   }));
 }
 

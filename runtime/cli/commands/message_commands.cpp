@@ -142,12 +142,12 @@ public:
   scheduled_part(const message_options& options, admin& cluster, const message_query& query)
       : options_(options) {
     if (!options.list.all) {
-      held_ = administration::earliest_scheduled(questions_of(cluster), query,
+      held_ = administration::earliest_scheduled(requests_of(cluster), query,
                                                  static_cast<std::size_t>(options.list.count));
       return;
     }
     auto printer = scheduled_printer();
-    auto end = message_cursor{questions_of(cluster), query}.read({}, [&](const auto& one) {
+    auto end = message_cursor{requests_of(cluster), query}.read({}, [&](const auto& one) {
       print_scheduled(options, administration::as_scheduled(one), printer);
     });
     printer.flush();
@@ -233,7 +233,7 @@ exit_code print_search(const message_options& options, admin& cluster, const mes
   }
   row_printer printer{
     {"broker", "queue", "offset", "message id", "keys", "tags", "stored", "body"}};
-  auto end = message_cursor{questions_of(cluster), query}.read(
+  auto end = message_cursor{requests_of(cluster), query}.read(
     limits_of(options.list), [&](const listed_message& one) {
       print_stored(options, one.message, printer);
       if (scheduled) scheduled->drop_delivered(one.message);

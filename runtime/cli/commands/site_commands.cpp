@@ -20,7 +20,7 @@ exit_code promote_site(const site_options& options) {
   const auto& request = options.request;
   bool can_move = true;
   const auto code = run_change(options, [&] {
-    auto move = administration::prepare_site_move(questions_of(cluster), request.site,
+    auto move = administration::prepare_site_move(requests_of(cluster), request.site,
                                                   request.is_forced, request.lowers_quorum);
     can_move = std::ranges::all_of(move.expected,
                                    [](const auto& one) { return one.outcome.problem.empty(); });

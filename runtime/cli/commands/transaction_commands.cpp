@@ -46,7 +46,7 @@ exit_code list(const transaction_options& options) {
     rows.add_row(std::move(row));
   };
   const auto page = value_or_fail(result_of([&] {
-    return administration::visit_transactions(questions_of(cluster),
+    return administration::visit_transactions(requests_of(cluster),
                                               {options.parked, {}, limits_of(options.listed)}, add);
   }));
   rows.flush();

@@ -282,7 +282,7 @@ private:
       quiet.log = [](const log_line&) {};
       cluster_.emplace(client{client_, quiet});
     }
-    return questions_of(*cluster_);
+    return requests_of(*cluster_);
   }
 
   administration::restart_options waiting() const {

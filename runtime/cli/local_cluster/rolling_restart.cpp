@@ -86,7 +86,7 @@ node_result restart_local_node(const local_cluster& cluster, const admin& observ
     return std::string{last.what == outcome::started ? "" : "it did not start"};
   };
   const auto ended = administration::restart_node(
-    questions_of(observer), {one.node.name, "", one.values, one.values}, {stop_and_start},
+    requests_of(observer), {one.node.name, "", one.values, one.values}, {stop_and_start},
     {.needs_redundancy = false, .timeout = catch_up_limit});
   if (last.what != outcome::started || ended.problem.empty()) return last;
   last.what = outcome::failed;
@@ -110,7 +110,7 @@ plan_local_restart(local_cluster& cluster, const std::string& folder,
   client_callbacks quiet; // lost connections are expected
   quiet.log = [](const log_line&) {};
   const auto observer = std::make_shared<admin>(client{cluster.client(), quiet});
-  const auto site = administration::site_state(questions_of(*observer), {});
+  const auto site = administration::site_state(requests_of(*observer), {});
   if (site) // name servers, then slaves, then masters
     std::stable_partition(nodes.begin(), nodes.end(),
                           [&](const auto& one) { return !is_master_now(*site, one.values); });

@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(browsed_node,
     std::string position;
     do {
       const auto end = result_of([&] {
-        return message_cursor{questions_of(cluster), query, position}.read(
+        return message_cursor{requests_of(cluster), query, position}.read(
           limits, [&](const listed_message& one) {
             all.emplace_back(one.message.body());
             times.push_back(one.message.store_timestamp());
