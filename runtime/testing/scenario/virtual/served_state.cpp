@@ -193,6 +193,9 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
     if (one.what == audit_entry::kind::expired_end
         && one.place.broker == broker_name_of(of, master))
       expired_ends.push_back(one.place);
+  // `read_body` does not read the tier.
+  const auto& own_settings = members_of(of, broker_name_of(of, master)).front()->settings;
+  const bool is_tiered = !setting(own_settings, "tieredStoreFilePath").empty();
   for (const auto& replica : replicas_of(of, master)) {
     const auto view = cluster.runs(replica) ? cluster.stored(replica) : nullptr;
     if (!view) continue;
@@ -204,7 +207,7 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
       cluster.system.advance(std::chrono::milliseconds{1'200});
       difference = metadata_difference(cluster, replica);
     }
-    if (difference.empty() && follows && of.is_strict && !may_lose_files && !has_tier(of))
+    if (difference.empty() && follows && of.is_strict && !may_lose_files && !is_tiered)
       difference = expiry_difference(cluster, *view, master, of, expired_ends);
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
   }
