@@ -27,7 +27,7 @@ TEST_CASE("broadcast_members: an offline member needs again what it had only pul
   const local_queue queue{{"orders"}, {0}};
   queue_bounds bounds;
   bounds.min = {2};
-  const broadcast_position member{{{queue, {7}}}, {}, true};
+  const broadcast_position member{.pulled = {{queue, {7}}}, .has_only_pulls = true};
   CHECK(member.needed_from(queue, bounds, true).value == 7);
   CHECK(member.needed_from(queue, bounds, false).value == 2);
 }
