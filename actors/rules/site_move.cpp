@@ -118,6 +118,31 @@ void ask_for_handover(const site_view& all, const site_view& name, move_mode mod
   }
 }
 
+/// A rollback can end after it has fenced the learners, so that no site is active. Null: it has
+/// not.
+const site_replica* awaits_return(const site_view& name) {
+  const auto* former = handover_in(name.other, name.own.front().broker, 0);
+  const auto newest = newest_move_in(name);
+  if (former == nullptr || !is_running(*former) || newest.is_to_own_site
+      || newest.generation <= former->role.generation
+      || handover_in(name.own, former->broker, former->role.generation) != nullptr)
+    return nullptr;
+  const auto is_active = [](const site_replica& one) { return one.role.is_active; };
+  return std::ranges::any_of(name.own, is_active) || std::ranges::any_of(name.other, is_active)
+           ? nullptr
+           : former;
+}
+
+void finish_rollback(const site_replica& former, const site_view& name, broker_move& to) {
+  const auto generation = newest_move_in(name).generation;
+  to.is = state::moving;
+  to.awaited = former.address + " has not taken it back after an earlier attempt";
+  for (const auto& one : name.own)
+    if (is_running(one) && one.role.generation < generation)
+      to.orders.push_back({one.address, {generation, false}});
+  if (to.orders.empty()) to.orders.push_back({former.address, {generation, true}});
+}
+
 broker_move plan_for(const broker_name& broker, const site_view& all, move_mode mode) {
   const bool is_forced = mode == move_mode::forced;
   broker_move result{broker};
@@ -136,6 +161,8 @@ broker_move plan_for(const broker_name& broker, const site_view& all, move_mode 
   } else if (is_forced) {
     promote_learners(name, next_generation(all, name), result);
     result.loss = loss_of(name, *best, former);
+  } else if (const auto* fenced = awaits_return(name)) {
+    finish_rollback(*fenced, name, result);
   } else if (former != nullptr) {
     await_handover(*former, name, result);
   } else {

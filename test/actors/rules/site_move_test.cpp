@@ -81,6 +81,20 @@ TEST_CASE("site_move: a handover is taken back only while its master runs and no
   CHECK(plan_rollback(sites).returns.empty());
 }
 
+TEST_CASE("site_move: a repeated move first ends a rollback that was interrupted") {
+  site_view sites{{learner("west", 1, 2), learner("west", 2)}, {learner("east", 1, 1)}};
+  sites.other[0].role.handover = {7, {2'000}};
+  const auto only_order = [&] {
+    const auto orders = plan_move(sites, false).at(0).orders;
+    REQUIRE(orders.size() == 1);
+    CHECK(orders[0].what.generation == 2);
+    return std::pair{orders[0].address, orders[0].what.is_active};
+  };
+  CHECK(only_order() == std::pair{std::string{"west:2"}, false});
+  sites.own[1].role.generation = 2;
+  CHECK(only_order() == std::pair{std::string{"east:1"}, true});
+}
+
 TEST_CASE("site_move: a name that has moved returns to one that the old site still serves") {
   site_view sites{{master("west", 1, 1), learner("west", 2)},
                   {learner("east", 1, 1), master("east", 2)}};
