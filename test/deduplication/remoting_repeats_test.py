@@ -74,6 +74,15 @@ def test_a_repeat_gets_the_first_receipt_at_each_broker(site, java):
     assert places(site, topic) == dict.fromkeys(KEYS, BROKERS[0])
 
 
+def test_concurrent_sends_of_a_key_are_counted_once(site, java):
+    topic = new_topic(site)
+    sends = [java.start_send("at", topic, key, broker) for key in KEYS for broker in BROKERS * 3]
+    assert [one.result(COMMAND_SECONDS) for one in sends] == [""] * len(sends)
+    assert sorted(places(site, topic)) == sorted(KEYS)
+    for one in site.stored(topic):
+        assert sum("repeat" in line for line in site.ask("message trace", one["msgId"])) == 5
+
+
 def test_a_selector_keeps_its_queue_and_order(site, java):
     topic = new_topic(site)
     assert {home_of(key) for key in KEYS} == set(BROKERS)

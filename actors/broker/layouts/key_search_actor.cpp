@@ -57,8 +57,16 @@ void key_search::find(const local_send& batch, key_places places, time_point unt
   count_ended(one);
 }
 
-void key_search::ask(const lookup_part& wanted) {
-  ++wanted.of->open;
+void key_search::ask(lookup_part wanted) {
+  auto& one = *wanted.of;
+  if (wanted.role == asked_as::referred)
+    std::erase_if(wanted.messages, [&](std::size_t number) {
+      if (is_settled(one.found.messages[number])) return true;
+      const auto [known, is_new] = one.asked.try_emplace({wanted.broker, number}, false);
+      return known->second = !is_new;
+    });
+  if (wanted.messages.empty()) return;
+  ++one.open;
   send(wanted);
 }
 
@@ -100,6 +108,13 @@ void key_search::take_response(const lookup_part& asked,
     return;
   }
   if (asked.role == asked_as::home) follow_referrals(asked, is_listed ? &*response : nullptr);
+  if (asked.role == asked_as::referred) {
+    auto again = asked;
+    std::erase_if(again.messages, [&](std::size_t number) {
+      return !asked.of->asked.extract({asked.broker, number}).mapped();
+    });
+    ask(std::move(again));
+  }
   count_ended(asked.of);
 }
 

@@ -66,6 +66,9 @@ private:
     std::vector<std::uint64_t> hashes{};
     /// For each message whose home has not responded yet: who else must be asked then.
     std::map<std::size_t, std::set<broker_name>> rivals{};
+    /// Each request that finds a copy counts a repeat, so only one for a broker and message is
+    /// open. True: it must be repeated if it finds none.
+    std::map<std::pair<broker_name, std::size_t>, bool> asked{};
     std::size_t open = 0; ///< requests
     bool is_storing = false;
     send_receipt found{};
@@ -87,7 +90,7 @@ private:
     std::size_t number = 0;
   };
 
-  void ask(const lookup_part& wanted);
+  void ask(lookup_part wanted);
   void send(const lookup_part& wanted);
   void take_response(const lookup_part& asked, const caf::expected<send_receipt>& response);
   /// False: the request is repeated.
