@@ -12,7 +12,8 @@ def two_brokers(cluster):
     """Returns how many messages broker-b has that the group billing has not read."""
     cluster.start("names", {"namesrv": {"listenPort": free_port(), "kvConfigPath": str(cluster.folder / "kv")}})
     for name in "broker-a", "broker-b":
-        cluster.start(name, {"broker": {"listenPort": free_port(), "brokerName": name, "namesrvAddr": cluster.address, "drainGracePeriod": 0},
+        cluster.start(name, {"broker": {"listenPort": free_port(), "brokerName": name, "namesrvAddr": cluster.address,
+                                        "drainGracePeriod": 0},
                              "store": SMALL_STORE | {"storePathRootDir": name}})
     cluster.run("topic create orders --queues 1")
     cluster.run("group set billing --retries 5")

@@ -104,11 +104,10 @@ private:
     const auto differs = [&](const client_role& client) {
       const auto* other = std::get_if<sender_role>(&client.does);
       return other != nullptr && other->outbox == sender.outbox
-             && (other->body_bytes != sender.body_bytes
-                 || other->message_groups != sender.message_groups);
+             && other->body_bytes != sender.body_bytes;
     };
     if (!sender.outbox.empty() && std::ranges::any_of(of_.clients, differs))
-      fault(path + "outbox", "is shared with a producer that has another size or messageGroups");
+      fault(path + "outbox", "is shared with a producer that has another size");
   }
 
   void check_imitation(const std::string& path, const client_role& client) {

@@ -112,7 +112,7 @@ TEST_CASE("console: a cluster without a broker is not well, and no change of it 
   console.show(running);
   auto pages = browser(console);
   CHECK(json_at(pages, "/api/cluster")["findings"][0]["what"] == "no broker is registered");
-  CHECK(json_at(pages, "/api/scheduled")["total"] == 0);
+  CHECK(pages.Get("/api/scheduled")->status == 409); // not an empty list
   CHECK(pages
           .Post("/api/plan", {{"X-CafMQ", "1"}},
                 R"({"change": "user-create", "fields": {"username": "a", "password": "p"}})",
