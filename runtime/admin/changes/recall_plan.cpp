@@ -35,8 +35,7 @@ recall_survey survey_recall(const cluster_questions& cluster, const recall_reque
   recall_survey seen{administration::list_of_scheduled({.topic = request.topic, .key = key})};
   if (!request.id.empty())
     seen.query.accepts = [key](const received_message& message) {
-      return message.property(property::unique_key) == key
-             && administration::as_scheduled({message}).can_be_recalled;
+      return message.property(property::unique_key) == key;
     };
   const auto note = [&](const listed_message& listed) {
     const auto one = administration::as_scheduled(listed);
@@ -114,7 +113,9 @@ planned_change plan_repeated_recall(admin& cluster, const recall_request& reques
     administration::refuse_not_found("no message with the id " + request.id
                                        + " is waiting for a scheduled delivery time",
                                      unreachable_in(gaps));
-  return {{"recall message " + timer->msg_id()}, [id = timer->msg_id(), recalled] {
+  change_plan plan{"recall message " + timer->msg_id()};
+  plan.warnings.emplace_back("it is no longer scheduled");
+  return {std::move(plan), [id = timer->msg_id(), recalled] {
             change_result outcome;
             add_recalled(outcome, id, recalled, "was already recalled or deleted");
             return outcome;
@@ -163,6 +164,13 @@ planned_change plan_recall(admin& cluster, const recall_request& request) {
   if (seen.newest.empty())
     administration::refuse_not_found("nothing found: no such message is scheduled",
                                      unreachable_in(seen.gaps));
+  if (seen.count == 0 && seen.gaps.empty())
+    refuse(errc::invalid_parameter,
+           request.id.empty()
+             ? "the messages with this key cannot be recalled: they wait on a delay level, or are "
+               "retries"
+             : "message " + seen.query.key
+                 + " cannot be recalled: it waits on a delay level, or is a retry");
   return {recall_plan_of(request, seen),
           [&cluster, request, seen] { return recall_surveyed(cluster, request, seen); }};
 }
