@@ -5,8 +5,10 @@
 #include <set>
 
 #include "messages/admin/lag_report.hpp"
+#include "messages/names.hpp"
 #include "runtime/admin/changes/backoff_text.hpp"
 #include "runtime/admin/changes/group_plans.hpp"
+#include "runtime/admin/changes/plan_parts.hpp"
 #include "runtime/admin/changes/reset_plans.hpp"
 #include "runtime/admin/reports/group_report.hpp"
 #include "runtime/admin/reports/json_views.hpp"
@@ -14,6 +16,7 @@
 #include "runtime/cli/commands/lane_commands.hpp"
 #include "runtime/cli/stop_signal.hpp"
 #include "runtime/cli/watch.hpp"
+#include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 #include "runtime/format/time_zone.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -88,6 +91,20 @@ std::string retry_settings_text(admin& cluster, const consumer_group& group) {
   return text;
 }
 
+/// They are in no queue yet, so the lag leaves them out.
+std::string pending_retries_text(admin& cluster, const consumer_group& group) {
+  const auto topic = retry_topic_of(group.summary.group);
+  if (!group.summary.consumers || cluster.route(topic).code() == errc::topic_not_exist) return {};
+  std::set<broker_name> brokers;
+  if (const auto running = cluster.brokers())
+    for (const auto& one : *running)
+      brokers.insert(one.name);
+  const auto pending = count_scheduled(cluster, topic, brokers);
+  if (pending.count == 0) return {};
+  return std::string{"retries that are not due yet: "} + (pending.is_exact ? "" : "at least ")
+         + grouped(pending.count) + "; see cafmq message scheduled " + topic.value + "\n";
+}
+
 exit_code show_group(const group_options& options) {
   if (options.watch) return watch_group(options);
   auto cluster = open_admin(options);
@@ -95,7 +112,8 @@ exit_code show_group(const group_options& options) {
   if (options.json)
     print(json_of(group, wall_now()) + "\n");
   else
-    print(group_report(group, wall_now()) + retry_settings_text(cluster, group));
+    print(group_report(group, wall_now()) + pending_retries_text(cluster, group)
+          + retry_settings_text(cluster, group));
   return end_with(group.unreachable, not_shown);
 }
 
