@@ -13,6 +13,7 @@
 #include "messages/codec/retry_origin.hpp"
 #include "messages/lite.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/failure_history.hpp"
 #include "runtime/admin/message_cursor.hpp"
 #include "runtime/admin/scheduled_requests.hpp"
 
@@ -168,6 +169,17 @@ private:
   std::ptrdiff_t first_ = std::ssize(found_); ///< of this master's
 };
 
+void add_copies(const cluster_questions& cluster, const std::vector<broker_info>& masters,
+                const received_message& message, group_facts& facts) {
+  facts.copies = copies_of(cluster, masters, facts.group, message);
+  if (facts.copies.empty() && facts.progress && facts.progress->stage != delivery_stage::finished)
+    return;
+  auto newest = message.store_timestamp();
+  for (const auto& one : facts.copies)
+    newest = std::max(newest, one.stored);
+  facts.may_lack_copies = failures_lost_until(cluster, masters, facts.group) >= newest;
+}
+
 struct message_readers {
   const cluster_questions& cluster;
   const std::vector<broker_info>& masters;
@@ -179,7 +191,7 @@ struct message_readers {
     const auto settings_of = [&](const group_name& one) {
       return stored_settings_of(cluster, broker, one);
     };
-    facts.copies = copies_of(cluster, masters, group.group, message);
+    add_copies(cluster, masters, message, facts);
     const auto was_handed_over = [&](const group_name& parent) {
       return std::ranges::any_of(
         parent == group.group ? facts.copies : copies_of(cluster, masters, parent, message),
@@ -261,12 +273,22 @@ std::vector<copy_facts> copies_of(const cluster_questions& cluster,
   return found;
 }
 
+bool has_pop_retry(const cluster_questions& cluster, const broker_info& broker,
+                   const group_name& group, const received_message& message) {
+  const auto progress =
+    cluster.try_broker<message_progress>(broker, progress_request(group, message));
+  if (!progress && code_of(progress.error()) == errc::group_not_exist) return false;
+  if (!progress) refuse(broker, progress.error());
+  return progress->stage == delivery_stage::returned
+         || (progress->stage == delivery_stage::held && progress->deliveries > 1);
+}
+
 std::vector<group_facts> group_facts_of(const cluster_questions& cluster,
                                         const std::vector<broker_info>& masters,
                                         const received_message& message) {
   if (const auto owner = owner_of_copy(message); !owner.value.empty()) {
     group_facts facts{owner};
-    note_problem(facts, [&] { facts.copies = copies_of(cluster, masters, owner, message); });
+    note_problem(facts, [&] { add_copies(cluster, masters, message, facts); });
     return {std::move(facts)};
   }
   const auto broker = cluster.masters({.broker = message.broker()}).front();

@@ -22,6 +22,11 @@ std::vector<copy_facts> copies_of(const cluster_questions& cluster,
                                   const std::vector<broker_info>& masters, const group_name& group,
                                   const received_message& message);
 
+/// Whether the group has popped the message, and will get it again or is retrying it. Such a retry
+/// has no record of its own. `broker` has the message. Throws `refused`.
+bool has_pop_retry(const cluster_questions& cluster, const broker_info& broker,
+                   const group_name& group, const received_message& message);
+
 /// Of each group that reads the message's topic. For a retry or dead letter, only of its own group.
 /// Throws `refused` if the groups cannot be listed.
 std::vector<group_facts> group_facts_of(const cluster_questions& cluster,

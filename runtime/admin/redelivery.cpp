@@ -126,6 +126,71 @@ std::optional<std::set<std::string>> ids_of_retries(const cluster_questions& clu
   return ids;
 }
 
+/// Asks only about the messages that the group's offset has not passed.
+class pop_retry_check {
+public:
+  pop_retry_check(const cluster_questions& cluster, const std::vector<broker_info>& masters,
+                  const group_name& group)
+      : cluster_(cluster), masters_(masters), group_(group) {}
+
+  bool operator()(const received_message& message) {
+    const message_queue queue{
+      {std::string{message.queue_topic()}}, {message.broker()}, {message.queue_id()}};
+    const auto master = std::ranges::find(masters_, queue.broker, &broker_info::name);
+    const auto broker =
+      master != masters_.end() ? *master : cluster_.masters({.broker = message.broker()}).front();
+    const auto [committed, is_new] = committed_.try_emplace(queue, 0);
+    if (is_new)
+      if (const auto known = cluster_.try_broker<committed_offsets>(
+            broker, fetch_offsets{group_, {{queue.topic, queue.id}}});
+          known && !known->positions.empty())
+        committed->second = known->positions.front().offset.value;
+    return message.queue_offset() >= committed->second
+           && has_pop_retry(cluster_, broker, group_, message);
+  }
+
+private:
+  const cluster_questions& cluster_;
+  const std::vector<broker_info>& masters_;
+  const group_name& group_;
+  std::map<message_queue, std::int64_t> committed_;
+};
+
+/// Counts the messages whose dead letters wait.
+class dead_letter_tally {
+public:
+  dead_letter_tally(const cluster_questions& cluster, const group_name& group)
+      : cluster_(cluster), index_(index_dead_letters(cluster, group)),
+        has_any_(index_.count().waiting > 0) {}
+
+  void add(const received_message& message) {
+    if (!has_any_ || !count_) return;
+    bool waits = false;
+    const auto note = [&](const listed_message& one) {
+      waits |= one.message.msg_id() == message.msg_id()
+               && application_topic_of(one.message) == application_topic_of(message);
+    };
+    auto query = index_.query(false);
+    query.key = message.msg_id();
+    try {
+      if (!index_.read(cluster_, std::move(query), {}, note).gaps.empty() && !waits)
+        count_.reset();
+      else if (waits)
+        ++*count_;
+    } catch (const refused&) {
+      count_.reset(); // a redelivery needs no permission for them
+    }
+  }
+
+  std::optional<std::int64_t> count() const { return count_; }
+
+private:
+  const cluster_questions& cluster_;
+  dead_letter_index index_;
+  bool has_any_;
+  std::optional<std::int64_t> count_ = 0;
+};
+
 /// Sends the messages of one queue, and records the dead letters among them.
 class queue_redelivery {
 public:
@@ -268,12 +333,18 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
   superseded_check is_superseded{cluster};
   const auto masters = cluster.find_masters().there;
   const auto retried = ids_of_retries(cluster, group, masters);
+  pop_retry_check is_popped_again{cluster, masters, group};
+  dead_letter_tally dead{cluster, group};
   const auto take = [&](const listed_message& one) {
-    if ((!retried || retried->contains(one.message.msg_id()))
-        && std::ranges::any_of(copies_of(cluster, masters, group, one.message), is_pending))
+    if (is_popped_again(one.message)
+        || ((!retried || retried->contains(one.message.msg_id()))
+            && std::ranges::any_of(copies_of(cluster, masters, group, one.message), is_pending))) {
       ++chosen.passed_over;
-    else
-      add_chosen(chosen, one.message, is_superseded(one.message));
+      return;
+    }
+    const bool is_left_out = is_superseded(one.message);
+    add_chosen(chosen, one.message, is_left_out);
+    if (!is_left_out) dead.add(one.message);
   };
   for (const auto& id : choice.ids)
     if (!visit_with_id(cluster, topic, id, chosen.gaps, take))
@@ -283,6 +354,7 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
     chosen.gaps = message_cursor{cluster, choice.applied_to({topic})}
                     .read({.count = choice.count_max}, take)
                     .gaps;
+  chosen.dead_letters = dead.count();
   sort_chosen(chosen);
   return chosen;
 }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct chosen_messages {
   std::map<message_queue, std::vector<settled_range>> ranges{};
   std::int64_t passed_over = 0; ///< they are settled, or the group will get them anyway
   std::vector<list_gap> gaps{};
+  /// Of a topic's messages: those whose dead letters wait. nullopt: they cannot be read.
+  std::optional<std::int64_t> dead_letters = 0;
 };
 
 /// The number of messages that are marked so.

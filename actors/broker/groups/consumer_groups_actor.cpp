@@ -8,6 +8,7 @@
 #include "actors/broker/protocol/group_messages.hpp"
 #include "actors/broker/protocol/metadata_messages.hpp"
 #include "actors/rules/added_queues.hpp"
+#include "actors/rules/deleted_failures.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/support/countdown.hpp"
@@ -161,6 +162,15 @@ bool consumer_groups::handle_down(const caf::actor_addr& who) {
 
 void consumer_groups::forget_offsets_in(const topic_name& topic) {
   broker_.send(broker_.metadata_store(), forget_offsets{topic, {}});
+  for (const std::string_view prefix : {retry_topic_prefix, dead_letter_topic_prefix}) {
+    if (!topic.value.starts_with(prefix)) continue;
+    const group_name owner{topic.value.substr(prefix.size())};
+    if (const auto* known = catalog_.find(owner)) {
+      auto observed = known->observed;
+      note_deleted_failures(observed.skipped, topic, broker_.wall_time());
+      store_observed(owner, observed);
+    }
+  }
   auto groups = used_.groups_of(topic);
   groups.insert(loading_.begin(), loading_.end());
   for (const auto& group : groups) {

@@ -142,6 +142,17 @@ void add_dead_letter_steps(change_plan& plan, const dead_letter_request& request
     plan.warnings.push_back(messages_were(chosen.passed_over) + " already resent or discarded");
 }
 
+/// `count`: of the messages to redeliver; nullopt if it is not known.
+void warn_of_dead_letters(change_plan& plan, const group_name& group,
+                          std::optional<std::int64_t> count) {
+  if (count == 0) return;
+  plan.warnings.push_back("the dead letters of these messages ("
+                          + (count ? grouped(*count) : "number unknown")
+                          + ") keep waiting, so a resend delivers them again; use cafmq "
+                            "dead-letter resend "
+                          + group.value + " instead, or discard them afterwards");
+}
+
 change_result resolve_now(admin& cluster, const resolution_request& request) {
   const auto end = value_or_refuse(cluster.resolve_transaction(
     request.id, request.commits ? transaction_state::commit : transaction_state::rollback));
@@ -236,6 +247,7 @@ planned_change plan_redelivery(admin& cluster, const redelivery_request& request
   if (chosen.passed_over > 0)
     plan.warnings.push_back(messages_were(chosen.passed_over)
                             + " left out: the group has a retry or redelivery of each ahead of it");
+  warn_of_dead_letters(plan, group, chosen.dead_letters);
   if (superseded > 0)
     plan.warnings.push_back(messages_were(superseded) + " left out: their keys have newer values");
   add_absent(plan, unreachable_in(chosen.gaps), messages_left_out);

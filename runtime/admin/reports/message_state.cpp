@@ -73,6 +73,21 @@ message_state state_by_exclusion(exclusion why) {
   return message_state::consumed;
 }
 
+bool is_waiting_dead_letter(const copy_facts& copy) {
+  return copy.where == copy_facts::place::dead_letters
+         && copy.decision == dead_letter_state::waiting;
+}
+
+/// A redelivery does not settle the dead letter. `last`: the newest copy.
+message_mark mark_by_dead_letter(const copy_facts& dead, const copy_facts& last,
+                                 bool may_lack_copies) {
+  auto mark = mark_by_copy(dead);
+  if (last.where == copy_facts::place::retry_topic && !last.is_skipped && !may_lack_copies)
+    mark.detail = "it was redelivered and consumed since; discard the dead letter, or a resend "
+                  "delivers it again";
+  return mark;
+}
+
 /// What is still to happen comes before what has happened.
 message_mark mark_by_facts(const group_facts& facts) {
   if (!facts.problem.empty()) return {{}, message_state::unknown, 0, 0, facts.problem};
@@ -80,17 +95,30 @@ message_mark mark_by_facts(const group_facts& facts) {
   if (own && own->broadcast.members > 0)
     return facts.excluded == exclusion::filtered ? message_mark{{}, message_state::filtered}
                                                  : mark_by_members(own->broadcast);
-  const auto is_dead = [](const copy_facts& one) {
-    return one.where == copy_facts::place::dead_letters
-           && one.decision == dead_letter_state::waiting;
-  };
   const auto* last = newest_copy_where(facts, [](const copy_facts&) { return true; });
   // An offset can lag behind a retry that a consumer has got and failed again.
   const auto* pending = newest_copy_where(facts, [&](const copy_facts& one) {
     return is_pending(one) && (&one == last || one.progress.stage != delivery_stage::held);
   });
-  if (pending != nullptr) return mark_by_copy(*pending);
-  if (const auto* dead = newest_copy_where(facts, is_dead)) return mark_by_copy(*dead);
+  const auto* dead = newest_copy_where(facts, is_waiting_dead_letter);
+  if (pending != nullptr) {
+    auto mark = mark_by_copy(*pending);
+    if (dead != nullptr && mark.detail.empty()) mark.detail = "its dead letter still waits";
+    return mark;
+  }
+  if (dead != nullptr) return mark_by_dead_letter(*dead, *last, facts.may_lack_copies);
+  // Only the absence of a later copy shows that a delivery has succeeded.
+  const auto if_proven = [&](const message_mark& mark) -> message_mark {
+    if (!facts.may_lack_copies
+        || (mark.state != message_state::consumed && mark.state != message_state::resent))
+      return mark;
+    return {{},
+            message_state::unknown,
+            mark.failures,
+            0,
+            "it was consumed or has failed; the group's retries or dead letters of that time were "
+            "deleted, or have expired"};
+  };
   const bool may_get_it =
     facts.excluded == exclusion::none || facts.excluded == exclusion::unknown_lane;
   const bool has_failed_with_it =
@@ -102,9 +130,9 @@ message_mark mark_by_facts(const group_facts& facts) {
                               && last->where == copy_facts::place::retry_topic
                               && facts.excluded != exclusion::filtered
                               && facts.excluded != exclusion::skipped;
-  if (last != nullptr && !is_handed_over) return mark_by_copy(*last);
+  if (last != nullptr && !is_handed_over) return if_proven(mark_by_copy(*last));
   if (!own) return {{}, message_state::unknown, 0, 0, "the message has expired in its topic"};
-  return {{}, state_by_exclusion(facts.excluded)};
+  return if_proven({{}, state_by_exclusion(facts.excluded)});
 }
 
 message_status status_of_send(const message_facts& facts) {

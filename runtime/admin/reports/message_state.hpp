@@ -37,6 +37,8 @@ struct group_facts {
   bool is_lane = false;
   std::vector<copy_facts> copies{};
   std::string problem{}; ///< why these facts are incomplete
+  /// A copy that is newer than the message and all of `copies` may be deleted or expired.
+  bool may_lack_copies = false;
 };
 
 struct message_facts {
