@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/errors.hpp"
 #include "messages/message_type.hpp"
 
@@ -78,9 +79,10 @@ caf::error check_lite_group(const group_name& group, const group_settings* known
     return make_error(errc::invalid_parameter,
                       "topic " + parent + " has no lite topics, because its type is not LITE");
   if (known != nullptr && lite_parent_of(*known) == topic.topic) return {};
-  return make_error(errc::invalid_parameter, "group " + group.value + " is not bound to topic "
-                                               + parent + "; run: cafmq group set " + group.value
-                                               + " --lite-parent " + parent);
+  return make_error(
+    errc::invalid_parameter,
+    "group " + group.value + " is not bound to topic " + parent + "; run: "
+      + advised_command("group set", {group.value}, "--lite-parent " + advised_word(parent)));
 }
 
 caf::error check_not_lite_group(const group_name& group, const group_settings* known) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/group_start.hpp"
@@ -68,10 +69,10 @@ void compare_windows(const topic_config& own, const topic_by_broker& others, syn
   }
   if (differences.empty()) return;
   const auto& name = own.topic.value;
-  plan.disagreements.insert("topic " + name + " has different deduplication windows ("
-                            + text_of(here) + " here" + differences
-                            + "), so it can store repeats; run cafmq topic update " + name
-                            + " --deduplicate " + text_of(longest));
+  plan.disagreements.insert(
+    "topic " + name + " has different deduplication windows (" + text_of(here) + " here"
+    + differences + "), so it can store repeats; run "
+    + advised_command("topic update", {name}, "--deduplicate " + text_of(longest)));
 }
 
 void plan_topic(const topic_config& own, const topic_by_broker& others, sync_plan& plan) {

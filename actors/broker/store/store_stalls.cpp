@@ -6,6 +6,7 @@
 
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/sealed/unread_messages.hpp"
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/retention_time.hpp"
 #include "messages/codec/repeat_records.hpp"
 #include "messages/duration_text.hpp"
@@ -115,8 +116,8 @@ private:
     if (waiting.age > unread_retry_after.count())
       add({store_alert::unread_retries, waiting.count,
            "group " + group + " has not consumed " + std::to_string(waiting.count) + " retries for "
-             + duration_text(waiting.age) + "; start a consumer, or run cafmq group delete "
-             + group});
+             + duration_text(waiting.age) + "; start a consumer, or run "
+             + advised_command("group delete", {group})});
   }
 
   void look_at_dead_letters(const stored_queue& queue, const std::string& group) {
@@ -130,9 +131,8 @@ private:
     if (waiting.count > 0 && left < std::min(dead_letter_notice, kept / 4).count())
       add({store_alert::expiring_dead_letters, waiting.count,
            "dead letters of group " + group + " begin to expire in "
-             + duration_text(std::max<wall_time_ms>(left, 0))
-             + " (deadLetterReservedTime); run cafmq dead-letter resend " + group
-             + ", or export them"});
+             + duration_text(std::max<wall_time_ms>(left, 0)) + " (deadLetterReservedTime); run "
+             + advised_command("dead-letter resend", {group}) + ", or export them"});
   }
 
   const store_contents& contents_;
@@ -146,18 +146,18 @@ std::string old_unread_text(const topic_name& topic, const group_name& group,
                             const backlog& waiting) {
   const auto messages =
     " messages of topic " + topic.value + " for " + duration_text(waiting.age) + ", so they stay";
-  const auto retention = "cafmq topic update " + topic.value + " --retention TIME";
+  const auto retention = advised_command("topic update", {topic.value}, "--retention TIME");
   if (is_dead_letter_topic(topic)) {
     const auto owner = topic.value.substr(dead_letter_topic_prefix.size());
     return "dead letters of group " + owner + " have waited for " + duration_text(waiting.age)
-           + ", and do not expire; run cafmq dead-letter resend " + owner
+           + ", and do not expire; run " + advised_command("dead-letter resend", {owner})
            + ", or set deadLetterReservedTime";
   }
   if (group.value.empty())
     return "no group has consumed" + messages + "; start a consumer, delete the topic, or run "
            + retention;
-  return "group " + group.value + " has not consumed" + messages
-         + "; start its consumers, or run cafmq group delete " + group.value + " or " + retention;
+  return "group " + group.value + " has not consumed" + messages + "; start its consumers, or run "
+         + advised_command("group delete", {group.value}) + " or " + retention;
 }
 
 /// The offset before which a group has read everything, or will get it from the retained records.

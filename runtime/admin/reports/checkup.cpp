@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/definition_rules.hpp"
 #include "actors/rules/site_rules.hpp"
 #include "actors/rules/store_findings.hpp"
@@ -215,7 +216,9 @@ private:
       if (waiting > 0)
         add(state::dead_letters, weight::risk,
             "group " + group.value + " has " + grouped(waiting) + " dead letters",
-            "Find the cause, then resend them: cafmq dead-letter list " + group.value, group.value);
+            "Find the cause, then resend them: "
+              + advised_command("dead-letter list", {group.value}),
+            group.value);
   }
 
   void look_at_replica(const broker_report& one) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/admin/lag_report.hpp"
 #include "messages/duration_text.hpp"
 #include "runtime/admin/reports/lane_views.hpp"
@@ -154,11 +155,10 @@ std::vector<group_trouble> troubles_of(const group_summary& group, wall_time_ms 
   const bool is_late =
     group.waiting_since != 0 && age_of(group.waiting_since, now) >= late_after_ms;
   if (details.is_paused)
-    found.push_back(
-      {"paused",
-       "it is paused, so its members get no messages; resume it with: cafmq group set "
-         + group.group.value + " --consuming on",
-       group.stuck_queues == 0 && !is_late});
+    found.push_back({"paused",
+                     "it is paused, so its members get no messages; resume it with: "
+                       + advised_command("group set", {group.group.value}, "--consuming on"),
+                     group.stuck_queues == 0 && !is_late});
   const auto own = std::ranges::find(lanes, group.group, &lane_status::group);
   if (own != lanes.end() && !own->problem.empty())
     found.push_back({"lane", printable_line(own->problem), group.lag == 0});
@@ -186,8 +186,8 @@ std::vector<std::string> notes_on(const group_name& group, const lag_details& de
   const auto dropped = [&](const std::string& topic) {
     return "no member subscribes to topic " + topic
            + " any more, so its messages do not count as lag; "
-           + (details.is_paused ? "resume the group, and " : "")
-           + "delete these offsets with: cafmq group remove-topic " + group.value + " " + topic;
+           + (details.is_paused ? "resume the group, and " : "") + "delete these offsets with: "
+           + advised_command("group remove-topic", {group.value, topic});
   };
   const auto unordered = [](const std::string& topic) {
     return "it reads FIFO topic " + topic + " without order; use an orderly listener, or pop";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/codec/retry_origin.hpp"
 #include "runtime/format/json_line.hpp"
 #include "runtime/format/table.hpp"
@@ -51,7 +52,8 @@ std::string text_without_detail(const message_mark& mark) {
     case message_state::comes_again:
       return "has failed " + times(mark.failures) + "; it will be retried" + when;
     case message_state::given_up:
-      return "moved it to the dead-letter topic: cafmq dead-letter list " + mark.group.value;
+      return "moved it to the dead-letter topic: "
+             + advised_command("dead-letter list", {mark.group.value});
     case message_state::resent:
       return "had it resent" + (mark.due > 0 ? "; it will be delivered" + when : "");
     case message_state::filtered: return "does not get it: its subscription excludes it";

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/deduplication.hpp"
 #include "messages/delay.hpp"
 #include "runtime/admin/admin.hpp"
@@ -333,13 +334,16 @@ bool warn_unless_deduplicated(const client& shared, const std::string& topic) {
     longest = std::max(longest, window);
     if (window.count() == 0) without += (without.empty() ? "" : ", ") + broker.value;
   }
-  const auto remedy = "; to change that: cafmq topic update " + topic + " --deduplicate ";
+  const auto remedy = [&](const std::string& window) {
+    return "; to change that: "
+           + advised_command("topic update", {topic}, "--deduplicate " + window);
+  };
   if (longest.count() == 0)
-    say("--dedup-key has no effect, because topic " + topic + " does not deduplicate" + remedy
-        + "1h");
+    say("--dedup-key has no effect, because topic " + topic + " does not deduplicate"
+        + remedy("1h"));
   else if (!without.empty())
     say("repeats can be stored, because topic " + topic + " has no deduplication window on "
-        + without + remedy + deduplication_window_text(longest));
+        + without + remedy(deduplication_window_text(longest)));
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/compaction.hpp"
 #include "messages/deduplication.hpp"
 #include "runtime/admin/changes/topic_plans.hpp"
@@ -188,8 +189,10 @@ std::string windows_text(const std::string& topic,
   }
   if (windows.empty() || windows.rbegin()->count() == 0) return {};
   if (windows.size() == 1) return text;
-  return text + "the windows differ, so repeats can be stored; run cafmq topic update " + topic
-         + " --deduplicate " + deduplication_window_text(*windows.rbegin()) + "\n";
+  return text + "the windows differ, so repeats can be stored; run "
+         + advised_command("topic update", {topic},
+                           "--deduplicate " + deduplication_window_text(*windows.rbegin()))
+         + "\n";
 }
 
 std::string kept_text(const broker_name& broker,

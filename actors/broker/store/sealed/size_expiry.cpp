@@ -13,6 +13,7 @@
 #include "actors/broker/store/sealed/unread_messages.hpp"
 #include "actors/broker/store/store_stalls.hpp"
 #include "actors/broker/store/tier/tier_location.hpp"
+#include "actors/rules/advised_command.hpp"
 
 namespace cafmq {
 
@@ -253,8 +254,9 @@ void size_expiry::note_dropped(const consumer_positions& consumers, const local_
     if (!dropped_)
       dropped_ = {store_alert::expired_unread, 0,
                   "unread messages of topic " + queue.topic.value
-                    + " expired at its size limit; raise the limit with cafmq topic update "
-                    + queue.topic.value + " --size-limit, or delete the groups that are unused"};
+                    + " expired at its size limit; raise the limit with "
+                    + advised_command("topic update", {queue.topic.value}, "--size-limit SIZE")
+                    + ", or delete the groups that are unused"};
     dropped_->messages += unread.messages;
   }
 }

@@ -5,6 +5,7 @@
 #include "actors/broker/store/commit_log_state_actor.hpp"
 #include "actors/broker/store/sealed/pending_sizes.hpp"
 #include "actors/broker/store/sealed/topic_sizes.hpp"
+#include "actors/rules/advised_command.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 
@@ -50,7 +51,7 @@ std::string full_topic_text(const local_send& batch, const topic_backlog& backlo
   else
     text +=
       group.empty() ? "; start a consumer" : "; let group " + group + " catch up or delete it";
-  return text + ", or run cafmq topic update " + topic + " --size-limit SIZE";
+  return text + ", or run " + advised_command("topic update", {topic}, "--size-limit SIZE");
 }
 
 } // namespace
