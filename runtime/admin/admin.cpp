@@ -231,7 +231,9 @@ result<group_overview> admin::groups(bool fresh) {
   return result_of([&] { return administration::groups(*cluster_, fresh); });
 }
 result<consumer_group> admin::describe_group(const group_name& group) {
-  return result_of([&] { return administration::describe_group(*cluster_, group); });
+  return result_of([&] {
+    return administration::describe_group(*cluster_, group, administration::queue_scope::all);
+  });
 }
 result<deleted_group> admin::delete_group(const group_name& group) {
   return result_of([&] { return administration::delete_group(*cluster_, group); });

@@ -14,6 +14,7 @@
 #include "runtime/admin/missed_deletion_requests.hpp"
 #include "runtime/admin/operation_requests.hpp"
 #include "runtime/admin/topic_questions.hpp"
+#include "runtime/admin/unstarted_queues.hpp"
 
 namespace cafmq::administration {
 
@@ -29,14 +30,17 @@ struct poll {
 
 /// Asks all masters. One that does not know the group has answered, with nothing to say.
 template <class Reply, class Request>
-poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request) {
+poll<Reply> ask_masters(const cluster_questions& cluster, const Request& request,
+                        [[maybe_unused]] queue_scope scope = queue_scope::reported) {
   auto [masters, missing] = cluster.find_masters();
   poll<Reply> result{{}, std::move(missing)};
   std::vector<caf::expected<Reply>> answers;
-  if constexpr (std::is_same_v<Request, get_lag>)
+  if constexpr (std::is_same_v<Request, get_lag>) {
     answers = lag_reports_of(cluster, masters, request);
-  else
+    if (scope == queue_scope::all) add_unstarted_queues(cluster, masters, answers);
+  } else {
     answers = cluster.ask_all<Reply>(masters, request);
+  }
   for (std::size_t i = 0; i < masters.size(); ++i) {
     const auto& broker = masters[i];
     if (answers[i]) result.responders.push_back(broker);
@@ -118,7 +122,7 @@ group_settings settings_at(const cluster_questions& cluster, const broker_info& 
 }
 
 group_overview groups(const cluster_questions& cluster, bool fresh) {
-  auto heard = ask_masters<lag_report>(cluster, get_lag{{}, fresh});
+  auto heard = ask_masters<lag_report>(cluster, get_lag{{}, fresh}, queue_scope::all);
   lag_details_table details;
   std::map<std::pair<group_name, bool>, group_summary> known;
   for (const auto& [broker, list] : heard.answers)
@@ -141,9 +145,10 @@ group_overview groups(const cluster_questions& cluster, bool fresh) {
   return all;
 }
 
-consumer_group describe_group(const cluster_questions& cluster, const group_name& group) {
+consumer_group describe_group(const cluster_questions& cluster, const group_name& group,
+                              queue_scope scope) {
   if (group.value.empty()) refuse_unknown(group, {});
-  auto heard = ask_masters<lag_report>(cluster, get_lag{group, true});
+  auto heard = ask_masters<lag_report>(cluster, get_lag{group, true}, scope);
   std::erase_if(heard.answers, [](const auto& answer) { return answer.second.groups.empty(); });
   if (heard.answers.empty()) refuse_unknown(group, heard.unreachable);
   const auto consumes = [](const auto& answer) {

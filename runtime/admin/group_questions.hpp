@@ -7,7 +7,12 @@ namespace cafmq::administration {
 // What `admin` says of groups and does to them; see there. Each function throws `refused`.
 
 group_overview groups(const cluster_questions& cluster, bool fresh);
-consumer_group describe_group(const cluster_questions& cluster, const group_name& group);
+enum class queue_scope : std::uint8_t {
+  reported, ///< the queues that the brokers report for the group
+  all,      ///< also those of its topics on brokers where it has not started yet
+};
+consumer_group describe_group(const cluster_questions& cluster, const group_name& group,
+                              queue_scope scope = queue_scope::reported);
 /// The defaults, if the broker is too old to have lanes or does not let the user see them.
 group_settings settings_at(const cluster_questions& cluster, const broker_info& broker,
                            const group_name& group);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include "actors/rules/advised_command.hpp"
 #include "messages/admin/group_list.hpp"
 #include "messages/groups.hpp"
 #include "messages/names.hpp"
@@ -70,19 +71,25 @@ std::vector<broker_name> brokers_with_offsets(const consumer_group& known,
     if (queue.topic == topic && std::ranges::count(brokers, queue.broker) == 0)
       brokers.push_back(queue.broker);
   if (brokers.empty() && known.unreachable.empty())
-    refuse(errc::topic_not_exist, "group " + group.value + " has no offsets in topic " + topic.value
-                                    + "; see its topics with: cafmq group show " + group.value);
+    refuse(errc::topic_not_exist,
+           "group " + group.value + " has no offsets in topic " + topic.value
+             + "; see its topics with: " + advised_command("group show", {group.value}));
   return brokers;
 }
 
 deleted_group remove_topic_from_group(const cluster_questions& cluster, const group_name& group,
                                       const topic_name& topic) {
-  const auto known = describe_group(cluster, group);
+  const auto known = describe_group(cluster, group, queue_scope::all);
   deleted_group result{brokers_with_offsets(known, topic), known.unreachable};
   delete_everywhere(cluster, {{}, group, topic}, {}, [&] {
-    for (const auto& name : result.brokers)
-      cluster.ask_broker<offsets_committed>(cluster.masters({.broker = name.value}).front(),
-                                            remove_group_topic{group, topic});
+    for (const auto& name : result.brokers) {
+      const auto master = cluster.masters({.broker = name.value}).front();
+      const auto removed =
+        cluster.try_broker<offsets_committed>(master, remove_group_topic{group, topic});
+      // The group may not have reached this broker yet.
+      if (!removed && code_of(removed.error()) != errc::group_not_exist)
+        refuse(master, removed.error());
+    }
   });
   return result;
 }

@@ -11,6 +11,7 @@
 #include "messages/topic_retention.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/tier_settings.hpp"
+#include "runtime/admin/unstarted_queues.hpp"
 
 namespace cafmq::administration {
 
@@ -28,6 +29,34 @@ std::vector<group_description> groups_on(const cluster_questions& cluster,
     else if (code_of(group.error()) != errc::group_not_exist) // deleted just now
       refuse(broker, group.error());
   return groups;
+}
+
+/// The groups that read each topic on any of the masters.
+std::map<topic_name, std::set<group_name>> readers_on(const cluster_questions& cluster,
+                                                      const std::vector<broker_info>& masters) {
+  std::map<topic_name, std::set<group_name>> readers;
+  if (masters.size() < 2) return readers;
+  for (const auto& list : cluster.ask_all<group_list>(masters, list_groups{true}))
+    if (list)
+      for (const auto& group : list->groups)
+        for (const auto& topic : topics_read_by(group))
+          readers[topic].insert(group.group);
+  return readers;
+}
+
+/// Adds the queues of those `readers` of which this broker reports none in the topic.
+void add_unstarted_readers(const cluster_questions& cluster,
+                           const std::vector<broker_info>& masters, const broker_info& broker,
+                           const topic_name& topic, const topic_stats& stored,
+                           std::set<group_name> readers, std::vector<group_description>& groups) {
+  for (const auto& one : groups)
+    if (std::ranges::count(one.summary.topics, topic, &topic_lag::topic) > 0)
+      readers.erase(one.summary.group);
+  for (const auto& group : readers) {
+    auto& added = groups.emplace_back();
+    added.summary.group = group;
+    added.queues = group_origin{cluster, masters, group}.waiting_in(broker, topic, stored);
+  }
 }
 
 std::vector<topic_name> topics_for(const cluster_questions& cluster, const broker_info& broker,
@@ -83,6 +112,8 @@ std::int64_t count_before(const cluster_questions& cluster, const broker_info& b
 std::vector<unread_messages> find_unread(const cluster_questions& cluster,
                                          const unread_query& query) {
   std::vector<unread_messages> found;
+  const auto masters = query.includes_read ? std::vector<broker_info>{} : cluster.masters();
+  const auto readers = readers_on(cluster, masters);
   for (const auto& broker : cluster.masters(query.where)) {
     auto groups =
       query.includes_read ? std::vector<group_description>{} : groups_on(cluster, broker);
@@ -95,6 +126,8 @@ std::vector<unread_messages> find_unread(const cluster_questions& cluster,
       const auto stored = cluster.try_broker<topic_stats>(broker, get_topic_stats{topic});
       if (!stored && code_of(stored.error()) == errc::topic_not_exist) continue;
       if (!stored) refuse(broker, stored.error());
+      if (const auto own = readers.find(topic); own != readers.end())
+        add_unstarted_readers(cluster, masters, broker, topic, *stored, own->second, groups);
       const auto& queues = stored->queues;
       const queue_range range{query.first_queue, static_cast<std::int32_t>(queues.size())};
       for (auto& one : unread_messages_in(topic, broker.name, *stored, groups, range)) {

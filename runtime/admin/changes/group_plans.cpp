@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/local_group_update.hpp"
@@ -163,7 +164,8 @@ void describe_lane(change_result& outcome, admin& cluster, const lane_update& re
               + name_of(now->state);
   if (now->state == lane_state::open) text += ", and gets " + share_text(*now);
   if (now->state == lane_state::handing_over)
-    text += " its unfinished messages; see: cafmq group show " + request.parent.value;
+    text +=
+      " its unfinished messages; see: " + advised_command("group show", {request.parent.value});
   outcome.text = text + "\n";
   outcome.json_lines = {json_of(*now)};
 }
@@ -252,6 +254,7 @@ planned_change plan_group_update(admin& cluster, const group_update& request) {
   change_plan plan{.summary = (exists || !is_known ? "change group " : "create group ")
                               + request.group.value};
   add_group_steps(plan, masters, sent, group_values);
+  assume_group(plan, cluster, request.group);
   if (request.backoff && !request.backoff->customized_ms.empty())
     plan.warnings.emplace_back("gRPC push consumers use the first delay of a list for their first "
                                "three retries, as with Apache RocketMQ");
@@ -314,6 +317,7 @@ planned_change plan_group_deletion(admin& cluster, const group_name& group) {
       plan.steps.push_back(
         {"group " + group.value, one.master.name.value, "", one.known ? "exists" : "unknown", ""});
     }
+  assume_group(plan, cluster, group);
   add_lost_topics(plan, known, {});
   if (known.summary.model != message_model::broadcasting)
     plan.losses.push_back(lost_position(known, known.details.at_most(), "and retries"));
@@ -326,6 +330,10 @@ planned_change plan_group_deletion(admin& cluster, const group_name& group) {
                          .count = dead.count,
                          .detail = std::move(dead.detail)});
   const auto absent = value_or_refuse(cluster.absent_masters());
+  for (const auto& one : absent)
+    plan.losses.push_back(
+      {.kind = "dead-letters",
+       .text = "dead letters on broker " + one.broker.value + " can be deleted when it is back"});
   add_absent(plan, absent, "it takes the deletion when it is back");
   return {std::move(plan), [&cluster, group, brokers, absent] {
             auto deleted = cluster.delete_group(group);
@@ -350,6 +358,8 @@ planned_change plan_offset_removal(admin& cluster, const group_name& group,
                                   + " is paused, so its consumers' subscriptions are unknown; "
                                     "resume it before you remove a topic");
   change_plan plan{.summary = "remove topic " + topic.value + " from group " + group.value};
+  assume_group(plan, cluster, group);
+  assume_topic(plan, cluster, topic);
   add_lost_topics(plan, known, topic);
   const auto& topics = known.details.topics;
   const auto own = std::ranges::find(topics, topic, &topic_lag_details::topic);

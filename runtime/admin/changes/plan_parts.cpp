@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cassert>
 
+#include "messages/admin/topic_configs.hpp"
 #include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/scheduled_requests.hpp"
+#include "runtime/admin/unstarted_queues.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/system/actor_system.hpp"
 
@@ -96,6 +98,37 @@ void add_absent(change_result& outcome, const std::vector<unreachable_broker>& b
       outcome.notes.push_back("if it will not return, run cafmq cluster forget "
                               + one.broker.value);
   }
+}
+
+void add_absent_losses(change_plan& plan, const std::vector<unreachable_broker>& brokers,
+                       const std::string& fate) {
+  for (const auto& one : brokers)
+    plan.losses.push_back({.kind = "unread",
+                           .text = std::string{"unread messages on broker "}
+                                     .append(one.broker.value)
+                                     .append(" ")
+                                     .append(fate)
+                                     .append(" when it is back")});
+}
+
+void assume_topic(change_plan& plan, const broker_name& broker, const topic_config& topic) {
+  plan.assumptions["creation time of topic " + topic.topic.value + " on " + broker.value] =
+    std::to_string(topic.created);
+}
+
+void assume_topic(change_plan& plan, admin& cluster, const topic_name& topic) {
+  const auto& asked = requests_of(cluster);
+  const auto masters = asked.masters();
+  const auto known = asked.ask_all<topic_configs>(masters, get_topic_configs{topic});
+  for (std::size_t i = 0; i < masters.size(); ++i)
+    if (known[i] && !known[i]->topics.empty())
+      assume_topic(plan, masters[i].name, known[i]->topics.front());
+}
+
+void assume_group(change_plan& plan, admin& cluster, const group_name& group) {
+  const auto& asked = requests_of(cluster);
+  if (const auto started = administration::group_origin{asked, asked.masters(), group}.started())
+    plan.assumptions["creation time of group " + group.value] = std::to_string(started);
 }
 
 std::vector<unreachable_broker> absent_with_topic(admin& cluster, const topic_name& topic,

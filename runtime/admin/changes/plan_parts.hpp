@@ -51,6 +51,17 @@ void add_absent(change_plan& plan, const std::vector<unreachable_broker>& broker
 void add_absent(change_result& outcome, const std::vector<unreachable_broker>& brokers,
                 const std::string& consequence);
 
+/// An unknown loss for each of these brokers, which take the change later. `fate`: "can expire".
+void add_absent_losses(change_plan& plan, const std::vector<unreachable_broker>& brokers,
+                       const std::string& fate);
+
+/// The plan is for this topic, and not for a later one of its name.
+void assume_topic(change_plan& plan, const broker_name& broker, const topic_config& topic);
+/// The same on each master that responds.
+void assume_topic(change_plan& plan, admin& cluster, const topic_name& topic);
+/// The plan is for this group, and not for a later one of its name.
+void assume_group(change_plan& plan, admin& cluster, const group_name& group);
+
 /// The broker names without a master that have the topic, or may have it. Throws `refused`.
 std::vector<unreachable_broker> absent_with_topic(admin& cluster, const topic_name& topic,
                                                   const broker_choice& where);

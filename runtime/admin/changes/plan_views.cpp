@@ -79,7 +79,10 @@ std::vector<std::string> cautions_of(const change_plan& plan) {
 
 std::string steps_text(const change_plan& plan) {
   const auto title = "plan: " + plan.summary + "\n";
-  if (plan.steps.empty()) return title + "  there is nothing to change\n";
+  if (plan.steps.empty())
+    return title
+           + (plan.has_loss() ? "  no value changes on the running brokers\n"
+                              : "  there is nothing to change\n");
   const auto cell = [](const std::string& text) { return text.empty() ? "-" : text; };
   text_table table{{"broker", "what", "before", "after"}};
   for (const auto& step : plan.steps)

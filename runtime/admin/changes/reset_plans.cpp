@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/read_selection.hpp"
 #include "messages/admin/offset_reset.hpp"
 #include "messages/codec/properties.hpp"
@@ -10,6 +11,7 @@
 #include "runtime/admin/changes/plan_parts.hpp"
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/reports/json_views.hpp"
+#include "runtime/admin/unstarted_queues.hpp"
 #include "runtime/format/table.hpp"
 #include "runtime/format/time_text.hpp"
 #include "runtime/system/actor_system.hpp"
@@ -19,6 +21,7 @@ namespace cafmq {
 namespace {
 
 using reset_by_broker = std::map<broker_name, reset_offsets>;
+using bounds_by_queue = std::map<message_queue, queue_bounds>;
 
 std::string reset_target_text(const group_target& target) {
   switch (target.place) {
@@ -61,7 +64,8 @@ std::string reset_place(const message_queue& queue) {
 }
 
 /// Also for a queue that stays, because a member may be further than its last commit.
-void add_reset_step(change_plan& plan, const group_name& group, const group_move::queue& queue) {
+void add_reset_step(change_plan& plan, const group_name& group, const group_move::queue& queue,
+                    const std::string& effect) {
   plan.steps.push_back(
     {.subject = "group " + group.value,
      .broker = queue.queue.broker.value,
@@ -69,18 +73,31 @@ void add_reset_step(change_plan& plan, const group_name& group, const group_move
      .before = queue.before == no_offset ? "" : std::to_string(queue.before.value),
      .after = std::to_string(queue.after.value),
      .follows_traffic = true,
-     .effect = reset_effect(queue)});
+     .effect = effect});
   plan.json_lines.push_back(reset_line(queue, false));
 }
 
-plan_loss skipped_loss(admin& cluster, const group_reset& request, const group_move& moved) {
-  std::map<message_queue, queue_offset> oldest; // expired messages are not skipped
-  for (const auto& one : value_or_refuse(cluster.describe_topic(request.topic)).queues)
-    oldest[one.queue] = one.bounds.min;
+/// Replaces each missing offset with the one at which the group would start.
+group_move with_start_offsets(admin& cluster, const administration::group_origin& origin,
+                              const bounds_by_queue& bounds, group_move moved) {
+  for (auto& [queue, before, after] : moved.queues)
+    if (const auto known = bounds.find(queue); before == no_offset && known != bounds.end())
+      before =
+        origin.offset_in(requests_of(cluster).masters({.broker = queue.broker.value}).front(),
+                         {queue.topic, queue.id}, known->second);
+  return moved;
+}
+
+/// `moved` has start offsets in place of missing ones.
+plan_loss skipped_loss(admin& cluster, const group_reset& request, const bounds_by_queue& bounds,
+                       const group_move& moved) {
   std::vector<unread_messages> skipped;
-  for (const auto& [queue, before, after] : moved.queues)
-    if (const auto first = std::max(before, oldest[queue]); before != no_offset && after > first)
-      skipped.push_back({queue, after - first, request.group});
+  for (const auto& [queue, before, after] : moved.queues) {
+    const auto known = bounds.find(queue); // expired messages are not skipped
+    const auto first =
+      std::max(before, known == bounds.end() ? queue_offset{0} : known->second.min);
+    if (after > first) skipped.push_back({queue, after - first, request.group});
+  }
   auto loss = unread_loss(skipped, "will be skipped");
   if (skipped.empty()) return loss;
   const auto group = cluster.describe_group(request.group);
@@ -110,19 +127,21 @@ broker_outcome reset_on_broker(admin& cluster, const broker_name& broker,
   return failed.brokers.front();
 }
 
+/// `started` is `moved` with start offsets in place of missing ones.
 change_result apply_reset(admin& cluster, const group_name& group, const group_move& moved,
-                          const reset_by_broker& requests) {
+                          const group_move& started, const reset_by_broker& requests) {
   change_result outcome;
   for (const auto& [broker, request] : requests) {
     auto one = reset_on_broker(cluster, broker, request, outcome);
     outcome.brokers.push_back(std::move(one));
   }
   text_table table{{"broker", "queue", "from", "to", "messages"}};
-  for (const auto& queue : moved.queues) {
+  for (std::size_t i = 0; i < moved.queues.size(); ++i) {
+    const auto& queue = moved.queues[i];
     const auto state =
       std::ranges::find(outcome.brokers, queue.queue.broker.value, &broker_outcome::broker)->state;
     if (state != change_state::done && state != change_state::partly_done) continue;
-    const auto effect = reset_effect(queue);
+    const auto effect = reset_effect(started.queues[i]);
     table.add({queue.queue.broker.value, std::to_string(queue.queue.id.value),
                queue.before == no_offset ? "-" : grouped(queue.before.value),
                grouped(queue.after.value), effect.empty() ? "-" : effect});
@@ -132,8 +151,8 @@ change_result apply_reset(admin& cluster, const group_name& group, const group_m
   if (std::ranges::count(outcome.brokers, change_state::partly_done, &broker_outcome::state) > 0) {
     outcome.completes_by_itself = !outcome.error;
     outcome.notes.push_back("some members are still processing messages; the reset takes effect "
-                            "when they finish. See: cafmq group show "
-                            + group.value + " --watch");
+                            "when they finish. See: "
+                            + advised_command("group show", {group.value}, "--watch"));
   }
   return outcome;
 }
@@ -198,21 +217,34 @@ planned_change plan_group_reset(admin& cluster, const group_reset& request) {
   // At either end of a queue, the direction makes no difference to the user.
   const bool is_inner =
     target.place != group_target::to::first && target.place != group_target::to::last;
+  assume_group(plan, cluster, group);
+  assume_topic(plan, cluster, topic);
+  bounds_by_queue bounds;
+  for (const auto& one : value_or_refuse(cluster.describe_topic(topic)).queues)
+    bounds[one.queue] = one.bounds;
+  const administration::group_origin origin{requests_of(cluster), requests_of(cluster).masters(),
+                                            group};
+  const auto started = with_start_offsets(cluster, origin, bounds, moved);
   reset_by_broker requests;
-  for (const auto& queue : moved.queues) {
-    add_reset_step(plan, group, queue);
+  for (std::size_t i = 0; i < moved.queues.size(); ++i) {
+    const auto& queue = moved.queues[i];
+    add_reset_step(plan, group, queue, reset_effect(started.queues[i]));
     const bool skips = is_inner && queue.after > queue.before;
     add_reset_request(requests, group, queue, skips ? std::optional{queue.after} : std::nullopt);
     if (is_inner && queue.after < queue.before)
       plan.assumptions[reset_place(queue.queue) + " on " + queue.queue.broker.value] =
         "beyond the target";
   }
-  plan.losses.push_back(skipped_loss(cluster, request, moved));
+  auto skipped = skipped_loss(cluster, request, bounds, started);
+  if (!origin.is_exact(topic)
+      && std::ranges::count(moved.queues, no_offset, &group_move::queue::before) > 0)
+    skipped.accuracy = count_accuracy::at_most;
+  plan.losses.push_back(std::move(skipped));
   const auto absent =
     absent_with_topic(cluster, topic, {.broker = target.broker.value_or(broker_name{}).value});
   add_absent(plan, absent, "its queues will not be reset");
-  return {std::move(plan), [&cluster, group = request.group, moved, requests, absent] {
-            auto outcome = apply_reset(cluster, group, moved, requests);
+  return {std::move(plan), [&cluster, group = request.group, moved, started, requests, absent] {
+            auto outcome = apply_reset(cluster, group, moved, started, requests);
             add_absent(outcome, absent,
                        "its queues were not reset; repeat this with --broker when it is back");
             outcome.completes_by_itself &= absent.empty();
@@ -239,13 +271,15 @@ planned_change plan_message_skip(admin& cluster, const message_skip& request) {
                                       + " has moved on, and no longer waits at " + subject);
   const group_move moved{{{queue, position.committed, offset + 1}}};
   change_plan plan{.summary = "skip " + subject + " for group " + group.value};
-  add_reset_step(plan, group, moved.queues.front());
+  assume_group(plan, cluster, group);
+  assume_topic(plan, cluster, queue.topic);
+  add_reset_step(plan, group, moved.queues.front(), reset_effect(moved.queues.front()));
   plan.losses.push_back(
     {"unread", "message will be skipped", 1, count_accuracy::exact, {{group.value, 1}}});
   reset_by_broker requests;
   add_reset_request(requests, group, moved.queues.front(), offset);
   return {std::move(plan), [&cluster, group = request.group, moved, requests] {
-            return apply_reset(cluster, group, moved, requests);
+            return apply_reset(cluster, group, moved, moved, requests);
           }};
 }
 

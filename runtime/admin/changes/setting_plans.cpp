@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "config/cluster_changes.hpp"
 #include "config/settings_overlay.hpp"
 #include "runtime/admin/changes/plan_parts.hpp"
 #include "runtime/admin/cluster_questions.hpp"
@@ -180,6 +181,23 @@ const char* fate_of_absent(const settings_request& request, const changed_replic
                         : "repeat the command when it is back";
 }
 
+/// Whether a master with unknown settings can lose messages by it. `value` is nullopt for a reset.
+bool can_lose(const std::string& key, const std::optional<std::string>& value) {
+  if (key == "store.cleanFileForciblyEnable") return value != "false";
+  return (!value || std::atoll(value->c_str()) >= 0)
+         && (key == "store.fileReservedTime" || key == "store.deadLetterReservedTime"
+             || key == "store.tieredStoreFileReservedTime");
+}
+
+/// A missing master takes each cluster-wide key from the other brokers.
+void add_missed_losses(change_plan& plan, admin& cluster, const settings_request& request) {
+  if (!request.where.broker.empty() || !request.address.empty()) return;
+  const auto absent = value_or_refuse(cluster.absent_masters(request.where));
+  for (const auto& [key, change] : changes_in(request.wanted, 0))
+    if (can_lose(key, change.value))
+      add_absent_losses(plan, absent, "can be lost by the new " + key);
+}
+
 /// After a failure, each replica is asked whether it has the new values.
 change_result after_failure(admin& cluster, change_settings wanted, const changed_replicas& planned,
                             const failure& why) {
@@ -235,6 +253,7 @@ planned_change plan_settings(admin& cluster, change_settings wanted, const broke
     add_replica(plan, cluster, one);
     if (!address.empty()) add_sharing(plan, cluster, one);
   }
+  add_missed_losses(plan, cluster, request);
   for (const auto& one : not_reached(cluster, request, trial))
     plan.warnings.push_back(one.problem + "; " + fate_of_absent(request, trial));
   return {std::move(plan), [&cluster, request = std::move(request), trial = std::move(trial)] {

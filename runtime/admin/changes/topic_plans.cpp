@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "actors/rules/advised_command.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "messages/admin/topic_configs.hpp"
 #include "messages/compaction.hpp"
@@ -179,8 +180,9 @@ change_result apply_creation(admin& cluster, const topic_creation& request) {
     outcome.text +=
       request.is_compacted
         ? "Compaction and the queues of a compacted topic are fixed at its creation.\n"
-        : "To change it there: cafmq topic update " + request.topic.value
-            + options_for(request.settings) + "\n";
+        : "To change it there: "
+            + advised_command("topic update", {request.topic.value}, options_for(request.settings))
+            + "\n";
   if (seen.contains(topic_outcome::failed))
     outcome.text +=
       "When that is solved, repeat this command; it changes nothing where the topic exists.\n";
@@ -235,6 +237,20 @@ void add_update_losses(change_plan& plan, admin& cluster, const topic_update& re
         return retention_shown(old) != retention_shown(now);
       }))
     add_expiry(plan, cluster, {topic, where, 0, change.retention}, "will expire");
+}
+
+/// The settings of these brokers are unknown too, so each value counts that can lose messages.
+/// They do not take fewer queues from the other brokers.
+void add_missed_update_losses(change_plan& plan, const topic_update& request,
+                              const std::vector<unreachable_broker>& absent) {
+  const auto& change = request.change;
+  if (!request.where.broker.empty()) return;
+  if (change.perm && (*change.perm & permission::read) == 0)
+    add_absent_losses(plan, absent, "will be unreadable");
+  if (change.retention) add_absent_losses(plan, absent, "can expire by the new retention");
+  if ((change.size_limit_bytes || change.expires_at_size_limit)
+      && change.size_limit_bytes.value_or(1) > 0 && change.expires_at_size_limit.value_or(true))
+    add_absent_losses(plan, absent, "can expire by the new size limit");
 }
 
 std::string missed_update_text(const topic_update& request) {
@@ -393,9 +409,11 @@ planned_change plan_topic_update(admin& cluster, const topic_update& request,
                + " write queues, but only " + std::to_string(config.read_queues)
                + " read queues; lower the write queues, too");
     add_topic_steps(plan, broker, before.at(broker), config);
+    assume_topic(plan, broker, before.at(broker));
   }
   add_update_losses(plan, cluster, request, before, after);
   const auto absent = absent_with_topic(cluster, request.topic, request.where);
+  add_missed_update_losses(plan, request, absent);
   add_absent(plan, absent, missed_update_text(request));
   warn_of_retention(plan, request.change);
   return {std::move(plan), [&cluster, request, after, absent, wait] {
@@ -412,16 +430,20 @@ planned_change plan_topic_deletion(admin& cluster, const topic_removal& request)
   const auto present = topic_on_masters(cluster, topic, where);
   const auto absent = absent_with_topic(cluster, topic, where);
   if (present.empty() && absent.empty()) refuse_absent_topic(cluster, topic);
-  for (const auto& [broker, config] : present)
+  for (const auto& [broker, config] : present) {
     plan.steps.push_back({"topic " + topic.value, broker.value, "", "exists", ""});
+    assume_topic(plan, broker, config);
+  }
+  for (const auto& one : absent)
+    plan.steps.push_back({.subject = "topic " + topic.value,
+                          .broker = one.broker.value,
+                          .before = "unknown",
+                          .effect = "when it is back"});
   add_lost_offsets(plan, cluster, request);
   plan.losses.push_back(unread_loss(cluster.unread({topic, where}), "will be deleted"));
   plan.losses.push_back(stored_loss(cluster, {topic, where}, "will be deleted"));
   add_pending_loss(plan, cluster, topic, present);
-  for (const auto& one : absent)
-    plan.losses.push_back({.kind = "unread",
-                           .text = "unread messages on broker " + one.broker.value
-                                   + " will be deleted when it is back"});
+  add_absent_losses(plan, absent, "will be deleted");
   return {std::move(plan), [&cluster, request, present, absent] {
             auto outcome = apply_deletion(cluster, request, present);
             if (!outcome.error)

@@ -33,8 +33,11 @@ const stepTable = (steps) =>
     ),
   );
 
+const unchangedText = (losses) =>
+  losses.length > 0 ? 'No value changes on the running brokers.' : 'There is nothing to change.';
+
 export const planView = ({steps, losses, warnings}) => [
   losses.map(({text}) => h('p', {class: 'loss'}, h('strong', null, 'Loss: '), text)),
   warnings.map((text) => h('p', {class: 'caution'}, h('strong', null, 'Warning: '), text)),
-  steps.length > 0 ? stepTable(steps) : h('p', {class: 'unchanged'}, 'There is nothing to change.'),
+  steps.length > 0 ? stepTable(steps) : h('p', {class: 'unchanged'}, unchangedText(losses)),
 ];
