@@ -307,13 +307,17 @@ void add_pending_loss(change_plan& plan, admin& cluster, const topic_name& topic
                       const topic_by_broker& present) {
   constexpr std::int32_t transactions_max = 1'000;
   const auto described = cluster.describe_topic(topic);
+  const bool has_retries = is_retry_topic(topic); // their bytes count for their original topics
   std::set<broker_name> brokers;
   for (const auto& [broker, config] : present)
-    if (!described || !described->usage.contains(broker) || described->usage.at(broker).bytes < 0
-        || described->usage.at(broker).pending_bytes > 0)
+    if (has_retries || !described || !described->usage.contains(broker)
+        || described->usage.at(broker).bytes < 0 || described->usage.at(broker).pending_bytes > 0)
       brokers.insert(broker);
   if (brokers.empty()) return;
   auto pending = count_scheduled(cluster, topic, brokers);
+  if (has_retries)
+    return plan.losses.push_back(
+      partial_loss("retries", "retries that are not due yet will be deleted", pending));
   for (const auto& undecided : {cluster.open_transactions(transactions_max),
                                 cluster.parked_transactions(transactions_max)}) {
     pending.is_exact &= undecided && undecided->open == std::ssize(undecided->transactions);
