@@ -113,7 +113,7 @@ def test_a_dropped_topic_has_no_lag_and_can_be_removed(cluster, credential):
     assert "group billing: it is paused" in cluster.cafmq("doctor", code=None)
     cluster.run("group set billing --consuming on")
     assert "paused" not in cluster.cafmq("group list")
-    assert "before 5 unread messages" in cluster.run("group remove-topic billing old", *user).stderr
+    assert "5 unread messages of topic old" in cluster.run("group remove-topic billing old", *user).stderr
     node.kill()
     node.start()
     assert "has no offsets in topic old" in cluster.run("group remove-topic billing old", *user, code=3).stderr
