@@ -2,40 +2,26 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
 
 #include "actors/rules/deleted_failures.hpp"
 #include "messages/admin/dead_letters.hpp"
 #include "messages/admin/group_changes.hpp"
-#include "messages/admin/topic_configs.hpp"
 #include "messages/admin/topic_stats.hpp"
 #include "messages/names.hpp"
-#include "messages/topic_size_limit.hpp"
 #include "runtime/admin/tier_settings.hpp"
 
 namespace cafmq::administration {
 
 namespace {
 
-/// How long a retry or dead letter stays at least; zero if that is not known. nullopt: until the
-/// group has consumed it, and then its absence hides no failure.
-std::optional<std::chrono::milliseconds> failure_retention(const cluster_questions& cluster,
-                                                           const broker_info& broker,
-                                                           const topic_name& topic) {
-  constexpr std::chrono::milliseconds none{0};
-  const auto known = cluster.try_broker<topic_configs>(broker, get_topic_configs{topic});
-  if (!known || known->topics.empty()) return none;
-  const auto& config = known->topics.front();
-  if (const auto limit = size_limit_of(config); limit.bytes > 0 && limit.expires_oldest)
-    return none;
-  if (const auto own = retention_of(config); own.count() > 0) return own;
+/// How long a retry or dead letter stays at least; zero if that is not known. Their topics cannot
+/// have a retention or a size limit of their own.
+std::chrono::milliseconds failure_retention(const cluster_questions& cluster,
+                                            const broker_info& broker, const topic_name& topic) {
   const auto settings = cluster.try_broker<broker_settings>(broker, get_settings{});
-  if (!settings) return none;
+  if (!settings) return {};
   const auto usual = default_retention_in(*settings);
-  if (is_retry_topic(topic)) {
-    if (!has_retention_in(*settings)) return std::nullopt;
-    return usual;
-  }
+  if (is_retry_topic(topic)) return usual;
   const auto text = setting_in(*settings, "store.deadLetterReservedTime").value_or("");
   if (text == "-1") return std::max<std::chrono::seconds>(usual, consumed_dead_letter_time);
   return std::max(usual, parse_retention(text).value_or(std::chrono::seconds{0}));
@@ -52,8 +38,7 @@ wall_time_ms failures_expired_until(const cluster_questions& cluster, const brok
       until = std::max(
         until, bounds.min < bounds.max && bounds.min_timestamp > 0 ? bounds.min_timestamp : now);
   if (until == 0) return 0;
-  const auto retention = failure_retention(cluster, broker, topic);
-  return retention ? std::min<wall_time_ms>(until, now - retention->count()) : 0;
+  return std::min<wall_time_ms>(until, now - failure_retention(cluster, broker, topic).count());
 }
 
 } // namespace
