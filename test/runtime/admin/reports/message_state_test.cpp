@@ -53,6 +53,19 @@ TEST_CASE("message_state: a dead letter counts only while it waits") {
         == message_state::given_up);
 }
 
+TEST_CASE("message_state: without all copies, success is unknown") {
+  const auto after = [](message_progress progress, std::vector<copy_facts> copies) {
+    return state_with(
+      {.group = {}, .progress = progress, .copies = std::move(copies), .may_lack_copies = true});
+  };
+  CHECK(after(finished, {}) == message_state::unknown);
+  CHECK(after(finished, {retry(1, finished)}) == message_state::unknown);
+  CHECK(after(finished, {dead(2, dead_letter_state::resent)}) == message_state::unknown);
+  CHECK(after(finished, {dead(2, dead_letter_state::waiting)}) == message_state::given_up);
+  CHECK(after(finished, {retry(1, unread)}) == message_state::comes_again);
+  CHECK(after(unread, {}) == message_state::waits);
+}
+
 TEST_CASE("message_state: a redelivery overrides an exclusion, but a lane's handover does not") {
   CHECK(state_with({{}, finished, exclusion::skipped, false, {retry(1, finished, true)}})
         == message_state::consumed);
