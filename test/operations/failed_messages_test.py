@@ -62,7 +62,8 @@ def test_a_failure_that_was_deleted_is_not_taken_for_success(node, topic, script
 def test_an_expired_dead_letter_is_not_taken_for_success():
     with SingleNode() as node:
         node.boot(*SETTINGS, "store.mappedFileSizeCommitLog=262144", "store.maxMessageSize=65536", "store.cleanResourceInterval=1000",
-                  "store.fileReservedTime=0", "store.deadLetterReservedTime=0", "store.deleteWhen=" + ";".join(f"{hour:02}" for hour in range(24)))
+                  "store.fileReservedTime=0", "store.deadLetterReservedTime=0",
+                  "store.deleteWhen=" + ";".join(f"{hour:02}" for hour in range(24)))
         node.cafmq("topic create orders --queues 1 --retention 1d")
         node.cafmq("topic create filler")
         failed = send(node)

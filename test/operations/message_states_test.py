@@ -451,7 +451,8 @@ class History:
         for name, one in self.ledger.items():
             shown = page(self.node, "message", id=name)
             groups = {group["group"]: group["state"] for group in shown["groups"]}
-            assert (shown["state"], groups) == (one.state, {"billing": one.progress} if one.progress else {}), (one.receipt, shown["groups"])
+            expected = {"billing": one.progress} if one.progress else {}
+            assert (shown["state"], groups) == (one.state, expected), (one.receipt, shown["groups"])
             assert (shown["topic"], shown["message"]["body"] == one.body) == (one.receipt["topic"], True)
         for name in self.random.sample(list(self.ledger), 20):
             one = self.ledger[name]
@@ -462,13 +463,15 @@ class History:
         scheduled, undecided, dead = self.having("SCHEDULED"), self.having("OPEN"), self.having(progress="GIVEN_UP")
         assert min(len(scheduled), len(undecided), len(self.dead_letters)) > 100
         wait_for(lambda: scheduled_counts(node) == (len(scheduled),) * 3, lambda: f"{len(scheduled)}: {scheduled_counts(node)}", 20)
-        wait_for(lambda: node.masters()["broker-a"]["delayedRetries"] == len(self.having(progress="COMES_AGAIN")), "the count of retries", 20)
+        wait_for(lambda: node.masters()["broker-a"]["delayedRetries"] == len(self.having(progress="COMES_AGAIN")),
+                 "the count of retries", 20)
         assert sorted(ids(all_pages(node, "scheduled", all="true"))) == sorted(scheduled)
         assert ids(all_pages(node, "transactions")) == ids(node.ask("transaction list --all")) == undecided
         assert page(node, "transactions")["total"] == node.masters()["broker-a"]["transactions"] == len(undecided)
         assert ids(all_pages(node, "dead-letters", group="billing")) == dead
         assert {one["msgId"]: one["state"] for one in all_pages(node, "dead-letters", group="billing", resent="true")} == self.dead_letters
-        assert [(one["msgId"], one["body"]) for one in node.ask("dead-letter export billing")] == [(one, self.ledger[one].body) for one in dead]
+        exported = node.ask("dead-letter export billing")
+        assert [(one["msgId"], one["body"]) for one in exported] == [(one, self.ledger[one].body) for one in dead]
         counts = Counter(state.lower() for state in self.dead_letters.values())
         assert node.ask("dead-letter list") == [{"group": "billing"} | {key: counts[key] for key in ("waiting", "resent", "discarded")}]
 
