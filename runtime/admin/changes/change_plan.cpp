@@ -102,10 +102,12 @@ bool check_approval(const plan_approval& approved, change_plan& current) {
 
 void refuse_change(failure why) { throw refused{std::move(why)}; }
 
-result<planned_change> plan_change(const change_planner& planner) { return result_of(planner); }
+result<planned_change> plan_change(const change_planner& planner) {
+  return result_of(std::cref(planner));
+}
 
 change_result apply_at_once(const planned_change& change) {
-  auto outcome = result_of(change.apply);
+  auto outcome = result_of(std::cref(change.apply));
   if (outcome) return *std::move(outcome);
   return {.error = outcome.error()};
 }

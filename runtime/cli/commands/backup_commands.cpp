@@ -53,7 +53,7 @@ struct backup_options {
 };
 
 template <class T>
-T checked(caf::expected<T> outcome) {
+T checked(caf::expected<T>&& outcome) {
   if constexpr (std::is_void_v<T>) {
     if (outcome) return;
   } else if (outcome) {

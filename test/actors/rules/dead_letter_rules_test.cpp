@@ -43,6 +43,7 @@ TEST_CASE("dead_letter_rules: too many gaps do not fit, and a resend of the olde
   constexpr auto limit = static_cast<std::int64_t>(settled_ranges_max);
   std::vector<dead_letter_queue> queues{{{0}, {{0}, {4 * limit}}}};
   std::vector<settled_range> every_other;
+  every_other.reserve(static_cast<std::size_t>(limit));
   for (std::int64_t i = 0; i < limit; ++i)
     every_other.push_back({{0}, {2 * i + 1}, {2 * i + 2}});
   CHECK(settle_ranges(queues, every_other).fits);

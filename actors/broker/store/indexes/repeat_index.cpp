@@ -16,7 +16,7 @@ namespace {
 
 constexpr wall_time_ms marked_span_ms = 1'000;
 /// Four times as long as the default checks take.
-constexpr wall_time_ms open_transaction_ms = 30 * 60'000;
+constexpr wall_time_ms open_transaction_ms = 1'800'000;
 
 } // namespace
 
