@@ -37,7 +37,7 @@ def test_a_stopped_broker_is_missing_and_takes_its_deletions(cluster):
         assert "broker-b" in done.stdout + done.stderr, line
     stopped.start()
     cluster.await_log("had missed a cluster-wide change of topic orders")  # it has deleted the topic, and created it again
-    assert "billing" not in cluster.cafmq("group list")
+    wait_for(lambda: "billing" not in cluster.cafmq("group list"), "the group's deletion, which runs beside that")
     assert cluster.cafmq("consume orders --group audit --from first --idle-exit 1", code=None) == ""
 
 
