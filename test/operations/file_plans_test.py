@@ -30,7 +30,7 @@ def plan_and_apply(folder, *words):
     assert contents(folder) == before
     done, after = ask(), contents(folder)
     assert done["plan"] == plan
-    assert done["result"]["state"] == "done"
+    assert done.get("outcome", done["result"])["state"] == "done"
     changes = {path: "created" if path not in before else "deleted" if path not in after else "updated"
                for path in before | after if before.get(path, False) != after.get(path, False) and ".generated" not in path.parts}
     return plan, done, changes
