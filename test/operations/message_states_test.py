@@ -271,6 +271,7 @@ def test_decisions_outlive_a_failover():
         fail_all(cluster, 3)
         cluster.cafmq("dead-letter discard billing", sent[2])
         cluster.cafmq("dead-letter resend billing", sent[1])
+        cluster.cafmq("group reset billing --topic orders --to last")  # unlike a commit, it waits for the slave
         replicas[master].kill()
         assert cluster.await_master(1) != master
         wait_for(lambda: cluster.run("dead-letter list billing", code=None).returncode == 0, "the new master serves")
