@@ -73,11 +73,14 @@ void add_site_move(change_plan& plan, const site_move_report& one, const site_re
   }
   if (!expected.was_active)
     add_step(plan, {"broker " + name, name, "active site", "the other one", request.site});
-  add_step(plan, {"broker " + name, name, "minInSyncReplicas",
-                  std::to_string(expected.replicas_min_before), std::to_string(expected.replicas_min)});
+  add_step(plan,
+           {"broker " + name, name, "minInSyncReplicas",
+            std::to_string(expected.replicas_min_before), std::to_string(expected.replicas_min)});
   if (one.loss.is == move_loss::extent::none) {
     if (request.is_forced && !expected.was_active)
-      plan.warnings.push_back("if the master of " + name + " fails to hand over, the move goes on without what the learners have not copied");
+      plan.warnings.push_back(
+        "if the master of " + name
+        + " fails to hand over, the move goes on without what the learners have not copied");
     return;
   }
   plan.losses.push_back({.kind = "uncopied",
@@ -96,8 +99,9 @@ change_result result_of_site_move(const std::vector<site_move_report>& expected,
       return planned.outcome.broker == done.broker && !planned.outcome.problem.empty();
     });
     outcome.brokers.push_back({done.broker.value, done.problem.empty() ? change_state::done
-                               : was_blocked && done.address.empty() ? change_state::not_done
-                                                                     : change_state::partly_done});
+                                                  : was_blocked && done.address.empty()
+                                                    ? change_state::not_done
+                                                    : change_state::partly_done});
     outcome.text += site_move_text(one, request.site);
     outcome.json_lines.push_back(site_move_json(one));
   }
@@ -124,7 +128,8 @@ std::string expectation_text(const site_move_report& one, const std::string& sit
   return name + " would move to site " + site + "; " + site_loss_text(one.loss);
 }
 
-planned_change plan_site_move(const site_request& request, administration::prepared_site_move move) {
+planned_change plan_site_move(const site_request& request,
+                              administration::prepared_site_move move) {
   change_plan plan{.summary = "make site " + request.site + " the active one"
                               + (request.is_forced ? ", by force" : "")};
   for (const auto& one : move.expected)
