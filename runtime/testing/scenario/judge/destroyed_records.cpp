@@ -38,6 +38,32 @@ bool was_flushed(const evidence& seen, const message_fate& message, story_time b
   });
 }
 
+bool had_holder_in_reach(const evidence& seen, const audit_entry& lead) {
+  const auto start = seen.replicas.last_start(lead.successor, lead.at);
+  const auto is_reachable = [&](const std::string& one) {
+    return seen.replicas.was_reachable(one, start, lead.at);
+  };
+  return is_reachable(lead.successor) && std::ranges::any_of(lead.holders, is_reachable);
+}
+
+/// The slaves of a fixed master that has given up waiting set their records aside when they follow
+/// it again, and the operator resends them. Only their own disk faults can prevent that.
+bool must_be_resent(const evidence& seen, const audit_entry& lead, bool has_waited) {
+  const auto is_holder = [&](std::string_view name) {
+    return std::ranges::count(lead.holders, name) > 0;
+  };
+  const auto keeps_own_log = [&](const audit_entry& one) {
+    return one.what == audit_entry::kind::excused && one.cause == allowance::diverged_replica
+           && is_holder(one.who);
+  };
+  const auto takes_copy = [&](const disk_loss& loss) {
+    return is_holder(loss.disk) && loss.at >= lead.at;
+  };
+  return seen.run.end.has_read_disks && seen.of.controllers == 0 && has_waited
+         && std::ranges::none_of(seen.run.end.audit, keeps_own_log)
+         && std::ranges::none_of(seen.losses, takes_copy);
+}
+
 /// Why a replica may lead without a message that others have. ASYNC_MASTER risks that for what its
 /// successor never had. One whose disk has lost it takes it from all that it can reach.
 std::optional<allowance> reason_to_lead_without(const evidence& seen, const message_fate& message,
@@ -59,19 +85,19 @@ std::optional<allowance> reason_to_lead_without(const evidence& seen, const mess
     return hit(loss) && loss.what == deed::tear_disk;
   };
   const auto start = seen.replicas.last_start(lead.successor, lead.at);
+  const bool has_waited = calendar{seen.run}.between(start, lead.at) >= patience;
   if (seen.of.controllers > 0) {
     const bool is_async =
       setting(replica_settings(seen.of, lead.place.broker), "brokerRole") != "SYNC_MASTER";
     if (is_async && !had_it) return allowance::async_failover;
     // A disk that loses what it has synced tells nobody.
     if (is_async && std::ranges::any_of(seen.losses, tore)) return allowance::torn_log;
-    if (calendar{seen.run}.between(start, lead.at) < patience) return std::nullopt;
+    const bool awaits_fullest =
+      !has_weakened_copies(seen.of, lead.place.broker) && std::ranges::none_of(seen.losses, tore);
+    if (!has_waited || awaits_fullest) return std::nullopt;
   }
-  const auto is_reachable = [&](const std::string& one) {
-    return seen.replicas.was_reachable(one, start, lead.at);
-  };
-  if (std::ranges::none_of(seen.losses, hit)
-      || (is_reachable(lead.successor) && std::ranges::any_of(lead.holders, is_reachable)))
+  if (std::ranges::none_of(seen.losses, hit) || had_holder_in_reach(seen, lead)
+      || must_be_resent(seen, lead, has_waited))
     return std::nullopt;
   return allowance::unreachable_replica;
 }
@@ -106,6 +132,16 @@ bool may_be_in_lost_site(const evidence& seen, const message_fate& message) {
 }
 
 } // namespace
+
+bool has_weakened_copies(const story& of, const std::string& broker) {
+  return has_step(of, {deed::join_controllers})
+         || std::ranges::any_of(members_of(of, broker), [&](const broker_role* one) {
+              const auto settings = settings_in_force(of, *one);
+              return setting(settings, "brokerRole") != "SYNC_MASTER"
+                     || setting(settings, "flushDiskType") != "SYNC_FLUSH"
+                     || setting(settings, "minInSyncReplicas") == "1";
+            });
+}
 
 std::optional<allowance> reason_to_miss(const audit_entry& destroyed, const story& of) {
   const auto replicas = members_of(of, destroyed.place.broker);
@@ -172,6 +208,16 @@ std::optional<allowance> reason_to_resend(const evidence& seen, const message_fa
   if (resend == nullptr) return std::nullopt;
   if (!message.has_send_ok()) return allowance::unconfirmed_send;
   if (is_beyond_learners(seen, message, resend->at)) return allowance::forced_site;
+  // A fixed master takes what its disk has lost from each slave that it can reach.
+  const auto was_passed_over = [&](const audit_entry* one) {
+    return one->what == audit_entry::kind::destroyed && one->cause == allowance::unreachable_replica
+           && had_holder_in_reach(seen, *one);
+  };
+  const bool is_ordered_by_operator =
+    has_step(seen.of, {deed::force_master, deed::restore, deed::drain});
+  if (seen.of.controllers == 0 && !is_ordered_by_operator
+      && std::ranges::any_of(message.audit, was_passed_over))
+    return std::nullopt;
   const auto splits_log = [](const step& one) {
     return changes_store(one.what) || one.what == deed::force_master
            || one.what == deed::join_controllers;

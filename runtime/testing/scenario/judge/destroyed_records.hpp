@@ -28,4 +28,8 @@ bool is_removed_queue(const evidence& seen, std::string_view topic, std::int32_t
 /// A restored broker has the timers again that a drain has moved since its backup.
 bool restores_moved_timers(const story& of, story_time before);
 
+/// Whether settings, now or before the controllers were joined, let the broker name confirm a
+/// message that is not on two disks. Otherwise an election waits for the replica that has it.
+bool has_weakened_copies(const story& of, const std::string& broker);
+
 } // namespace cafmq::scenario

@@ -73,7 +73,8 @@ private:
                                  : message.offset >= seen_.queue(message.queue).begin)
       return;
     const auto broker = seen_.broker_of(message);
-    add(message, broker, seen_.run.healed, {}).what = audit_entry::kind::removed;
+    if (message.first(audit_entry::kind::removed) == nullptr) // else the disks have shown when
+      add(message, broker, seen_.run.healed, {}).what = audit_entry::kind::removed;
     if (!is_ever_set("cleanFileForciblyEnable")) return;
     for (const auto& full : stalls_of(seen_.of, seen_.run))
       if (!full.is_freeze && full.to >= message.sent_at

@@ -53,6 +53,10 @@ bool stops_a_broker(const story& of) {
   });
 }
 
+bool has_audit_entry(const evidence& seen, audit_entry::kind what) {
+  return std::ranges::count(seen.run.end.audit, what, &audit_entry::what) > 0;
+}
+
 /// One row for each check, with the feature that it is about.
 std::vector<verdict> general_verdicts(const evidence& seen) {
   using sender = const sender_role&;
@@ -90,7 +94,8 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
     {only_the_newest_master_acknowledges, has_slaves, traffic},
     {slaves_have_what_their_masters_have, has_slaves,
      seen.run.end.copies.empty() ? "no slave was compared" : nullptr},
-    {truncated_records_are_set_aside, has_slaves, traffic},
+    {truncated_records_are_set_aside,
+     has_slaves || has_audit_entry(seen, audit_entry::kind::not_set_aside), traffic},
     {delayed_messages_come_in_time,
      has_sender(seen, [](sender one) { return one.delay.count() > 0 || one.delay_level > 0; }),
      consumers},
@@ -106,7 +111,10 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
        seen, [](sender one) { return (one.in_order && one.message_groups == 0) || one.keys > 0; })},
     {filters_pass_what_they_should, std::ranges::any_of(seen.audiences, &audience::has_filter),
      producers},
-    {offsets_do_not_go_back, of.controllers > 0 || stops_a_broker(of), traffic},
+    {offsets_do_not_go_back,
+     of.controllers > 0 || stops_a_broker(of)
+       || has_audit_entry(seen, audit_entry::kind::committed),
+     traffic},
     {acknowledged_pops_are_final, std::ranges::any_of(of.clients, uses_grpc), traffic},
   };
   std::vector<verdict> verdicts{everything_is_quiet(seen.run)};

@@ -87,7 +87,7 @@ void record_watch::around(const std::vector<std::string>& processes, allowance c
   std::map<std::string, log_contents> before; // by broker name
   for (const auto& process : processes) {
     will_change(process);
-    if (cause != allowance::lost_disk) damaged_.insert(process);
+    (cause == allowance::lost_disk ? replaced_ : damaged_).insert(process);
     if (const auto replicas = replicas_of(story_, process); !replicas.empty())
       before[replicas.front()] = contents_of(cluster_, story_, replicas);
   }
@@ -163,8 +163,11 @@ void record_watch::leads(const std::string& process, bool has_controllers) {
   const bool skips = has_step(story_, {deed::skip});
   if (has_controllers && is_async && has_caught_up && (skips || !damaged_.contains(process)))
     discard_for(process, allowance::async_failover);
-  else if (!skips && (has_caught_up || has_waited))
-    discard_for(process, allowance::unreachable_replica); // the ledger decides whether that applies
+  // The ledger decides whether it applies. A disk that has lost nothing is never a reason.
+  else if (!skips && (has_caught_up || has_waited)
+           && (damaged_.contains(process) || replaced_.contains(process)
+               || (has_controllers && is_async)))
+    discard_for(process, allowance::unreachable_replica);
 }
 
 bool record_watch::takes_over_site(const std::string& master) {

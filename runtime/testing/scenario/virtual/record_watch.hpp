@@ -89,7 +89,8 @@ private:
   /// Recalled messages, by the broker name and the record of the recall.
   std::map<std::pair<std::string, record_key>, std::string> recalls_;
   std::map<std::string, bool> is_led_by_standby_; ///< by broker name
-  std::set<std::string> damaged_; ///< replicas that had a power cut, or a torn or corrupt log
+  std::set<std::string> damaged_;  ///< replicas that had a power cut, or a torn or corrupt log
+  std::set<std::string> replaced_; ///< processes whose disk was wiped or restored
   std::set<std::string> fixed_masters_;
   std::set<std::string> elected_; ///< broker names, by the present controllers
   std::map<std::string, caf::actor_clock::time_point> started_;

@@ -473,8 +473,13 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
     return role != nullptr
            && (role->crashes_every > 0 || (role->rejects_every > 0 && !client.sdk.empty()));
   });
-  const auto deadline = now() + (skips ? std::min<std::chrono::milliseconds>(limit, 5min) : limit)
-                        + delay + (has_poison ? 1h : 0h);
+  const auto deadline = now() + limit + delay + (has_poison ? 1h : 0h);
+  const auto first_deadline = deadline - std::max<std::chrono::milliseconds>(limit - 5min, 0ms);
+  // Only consumers that are working off a backlog get more than five minutes.
+  const auto has_time = [&] {
+    return now() < first_deadline
+           || (!skips && now() < deadline && has_consumed_since(events_, now() - 30s));
+  };
   // News of what was healed are on their way. Members that get everything for themselves look every
   // 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
   const auto is_alone = [](const client_role& client) {
@@ -486,7 +491,7 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   if (delay > 0ms) cluster_.system.advance(11s);
   if (skips) cluster_.system.advance(2s); // a new master reads what is waiting
   const auto await_quiet = [&] {
-    while (!(result.is_quiet = is_quiet(result.problem)) && now() < deadline) {
+    while (!(result.is_quiet = is_quiet(result.problem)) && has_time()) {
       resume_groups();
       pass_until(now() + wait);
       wait = std::min(2 * wait, longest_wait);
@@ -498,7 +503,7 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   correct_retentions();
   await_quiet();
   // A quiet cluster may have set messages aside, or have a slave that does not follow.
-  while (may_have_set_aside() && now() < deadline) {
+  while (may_have_set_aside() && has_time()) {
     const auto last_help = so_far.last_help;
     cluster_.system.advance(longest_wait);
     help_to_settle(so_far);

@@ -39,6 +39,7 @@ struct own_code {
 
 /// Whether the end of a run skips time, because messages may wait too long to play it all.
 bool needs_skips(const story& of);
+bool has_consumed_since(const std::vector<event>& events, story_time since);
 
 class virtual_test_clients;
 

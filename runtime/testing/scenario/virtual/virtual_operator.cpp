@@ -9,6 +9,7 @@
 #include "messages/codec/reserved_address.hpp"
 #include "messages/delay.hpp"
 #include "runtime/testing/scenario/final_state.hpp"
+#include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/judge/outages.hpp"
 #include "runtime/testing/scenario/name_range.hpp"
 #include "runtime/testing/scenario/outbox.hpp"
@@ -44,6 +45,42 @@ bool may_miss_slaves(const story& of, const std::vector<event>& events) {
   return std::ranges::any_of(events, stops_name_server);
 }
 
+/// Controllers that know their replicas need no operator, also after a replica was wiped.
+bool may_need_forced_election(const story& of) {
+  const auto wipes_controller = [&](const step& one) {
+    return one.what == deed::wipe_disk
+           && std::ranges::any_of(
+             one.who, [&](const std::string& name) { return broker_name_of(of, name).empty(); });
+  };
+  return has_step(of, {deed::restore, deed::join_controllers})
+         || (has_step(of, {deed::wipe_disk}) && has_step(of, {deed::drain}))
+         || std::ranges::any_of(of.steps, wipes_controller);
+}
+
+/// Whether a message can use up its deliveries. Otherwise a dead letter counts as a loss.
+bool may_have_dead_letters(const story& of) {
+  const auto gives_up = [](const client_role& client) {
+    const auto* member = std::get_if<member_role>(&client.does);
+    return member != nullptr
+           && (member->rejects_every > 0 || member->crashes_every > 0
+               || !setting(client.settings, "maxReconsumeTimes").empty());
+  };
+  return has_step(of, {deed::cut, deed::delay, deed::skip}) // all pops may go unanswered
+         || std::ranges::any_of(of.clients, gives_up);
+}
+
+/// Whether a transaction can use up its checks. Otherwise a parked one counts as a loss.
+bool may_park_transactions(const story& of) {
+  const auto is_undecided = [](const client_role& client) {
+    const auto* sender = std::get_if<sender_role>(&client.does);
+    return sender != nullptr && sender->is_undecided;
+  };
+  const auto is_set = [](const std::string& value) { return !value.empty(); };
+  return has_step(of, {deed::cut, deed::freeze, deed::skip}) // all checks may go unanswered
+         || std::ranges::any_of(of.clients, is_undecided)
+         || std::ranges::any_of(values_of(of, "transactionCheckMax"), is_set);
+}
+
 std::chrono::milliseconds longest_pop_of(const story& of) {
   story_time longest{0};
   for (const auto& client : of.clients)
@@ -57,9 +94,7 @@ std::chrono::milliseconds longest_pop_of(const story& of) {
 /// Every consumer times out in a skip, and would repeat what it has not committed.
 bool may_have_pending_commits(const std::vector<event>& events, story_time now) {
   constexpr auto commit_time = 6s; // consumers commit every 5 s by default
-  const auto last =
-    std::ranges::find(events.rbegin(), events.rend(), happening::consumed, &event::what);
-  return last != events.rend() && now < last->at + commit_time;
+  return has_consumed_since(events, now - commit_time);
 }
 
 /// After this time every waiting message is due, also by clocks that were moved.
@@ -77,6 +112,12 @@ std::chrono::milliseconds longest_wait_of(const story& of) {
 }
 
 } // namespace
+
+bool has_consumed_since(const std::vector<event>& events, story_time since) {
+  const auto last =
+    std::ranges::find(events.rbegin(), events.rend(), happening::consumed, &event::what);
+  return last != events.rend() && last->at > since;
+}
 
 bool needs_skips(const story& of) {
   const auto waits_long = [](const client_role& client) {
@@ -263,9 +304,7 @@ caf::error virtual_backend::elect_by_hand(const std::string& broker) {
 
 /// After some steps the cluster cannot know which replica is complete, and waits for an operator.
 void virtual_backend::elect_if_stuck(const std::string& broker, settling& so_far) {
-  if (now() < so_far.last_help + operator_delay
-      || !has_step(scenario_, {deed::wipe_disk, deed::restore, deed::join_controllers}))
-    return;
+  if (now() < so_far.last_help + operator_delay || !may_need_forced_election(scenario_)) return;
   const auto problem = elect_by_hand(broker);
   tell(step_result(broker, "a master is forced for " + broker,
                    problem ? cafmq::sentence(problem) : ""));
@@ -277,10 +316,18 @@ void virtual_backend::elect_if_stuck(const std::string& broker, settling& so_far
 bool virtual_backend::is_left_to_operator(const std::string& slave) {
   const auto status = status_of(cluster_.system, cluster_.broker(slave));
   const auto conflict = status ? status->replication.conflict : log_conflict::none;
+  const auto broker = broker_name_of(scenario_, slave);
+  const bool awaits_fullest = uses_controllers(broker) && !has_weakened_copies(scenario_, broker);
+  const auto shortens_other_log = [&](const step& one) {
+    return (one.what == deed::tear_disk || (one.what == deed::power_cut && !awaits_fullest))
+           && std::ranges::any_of(one.who, [&](const std::string& name) {
+                return name != slave && broker_name_of(scenario_, name) == broker;
+              });
+  };
   const bool has_reason =
     (conflict == log_conflict::unrelated && has_step(scenario_, {deed::wipe_disk, deed::power_cut}))
     || (conflict == log_conflict::stale_master
-        && has_step(scenario_, {deed::tear_disk, deed::power_cut}));
+        && std::ranges::any_of(scenario_.steps, shortens_other_log));
   return has_reason && was_away(slave, 30s, scenario_, {events_, now(), now()});
 }
 
@@ -426,7 +473,10 @@ void virtual_backend::help_to_settle(settling& so_far) {
       // As doctor advises, where a fixed master has taken a slave's log, or led without a slave.
       const auto resends = [&](const broker_role* replica) {
         return (replica->name == master && !uses_controllers(broker)
-                  ? has_step(scenario_, {deed::wipe_disk, deed::restore})
+                  ? has_step(scenario_, {deed::restore})
+                      || (has_step(scenario_, {deed::wipe_disk})
+                          && (may_have_unrelated_logs() || records_.has_late_slave()
+                              || has_elected_by_hand_))
                   : may_have_unrelated_logs() || records_.has_late_slave() || has_elected_by_hand_
                       || has_step(scenario_, {deed::force_site}))
                && resend_truncated(replica->name);
@@ -458,9 +508,12 @@ void virtual_backend::help_to_settle(settling& so_far) {
 void virtual_backend::audit_the_end(const std::string& master) {
   const auto broker = cluster_.broker(master);
   records_.ends_as_master(master);
-  for (const auto& group : groups_in(scenario_))
-    for (auto& message : dead_letters_on(cluster_.system, broker, group))
-      records_.add({.what = audit_kind::dead_letter, .who = group, .message = std::move(message)});
+  if (may_have_dead_letters(scenario_))
+    for (const auto& group : groups_in(scenario_))
+      for (auto& message : dead_letters_on(cluster_.system, broker, group))
+        records_.add(
+          {.what = audit_kind::dead_letter, .who = group, .message = std::move(message)});
+  if (!may_park_transactions(scenario_)) return;
   for (auto& message : parked_transactions_on(cluster_.system, broker))
     records_.add({.what = audit_kind::parked, .message = std::move(message)});
 }

@@ -62,7 +62,8 @@ bool virtual_backend::admits(const step& what) {
 
 caf::error virtual_backend::carry_out(const step& what) {
   if (!admits(what)) return {};
-  if (what.what == deed::stop && has_step(scenario_, {deed::skip})) // before messages can expire
+  // Before messages can expire.
+  if (what.what == deed::stop && (needs_skips(scenario_) || has_step(scenario_, {deed::retain})))
     for (const auto& broker : broker_names(scenario_))
       records_.note_progress(master_of(broker));
   if (has_trait(what.what, step_trait::by_operator) || simulated_operator::runs(what.what))
