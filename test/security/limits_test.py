@@ -316,7 +316,7 @@ class Checks:
 
     def proxied_memberships(self) -> None:
         """Heartbeats whose filters the broker keeps, and padded ones that the proxy keeps for the next master."""
-        filters = [{"topic": f"scratch{i}", "subString": "t" * 64 * KIB} for i in range(8)]  # they count as 2 MiB
+        filters = [{"topic": f"scratch{i}", "subString": "t" * 64 * KIB} for i in range(8)]  # they count as 4 MiB
         clients = [self.remoting(PROXY) for _ in range(200)]
         for i, client in enumerate(clients[:33]):
             beat = {"clientID": f"c{i}", "consumerDataSet": [{"groupName": f"scratch{i}", "subscriptionDataSet": filters}]}

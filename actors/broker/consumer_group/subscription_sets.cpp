@@ -6,6 +6,7 @@
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/member_selection.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/codec/digest.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/names.hpp"
 #include "messages/remoting/name_server_bodies.hpp"
@@ -18,6 +19,8 @@ namespace {
 constexpr std::size_t compared_sets_max = 16;
 /// With more sets than these, no further member is awaited.
 constexpr std::size_t awaited_sets_max = 1'024;
+/// Of all sets that have only awaited members.
+constexpr std::size_t awaited_topics_max = 20'000, awaited_expression_bytes_max = 128 * 1'024;
 
 bool selects_all(const subscription& canonical_form) {
   return canonical_form.type == expression_type::tag && canonical_form.expression == "*";
@@ -31,11 +34,18 @@ std::map<topic_name, subscription> canonical_topics(const std::vector<subscripti
   return topics;
 }
 
-std::string text_of(const std::map<topic_name, subscription>& topics) {
+const subscription& source_of(const subscription& canonical_form) { return canonical_form; }
+const subscription& source_of(const std::shared_ptr<const topic_selection>& parsed) {
+  return parsed->source();
+}
+
+template <class Topics>
+std::string text_of(const Topics& topics) {
   std::string text;
-  for (const auto& [topic, one] : topics) {
-    text += (text.empty() ? "" : ", ") + topic.value;
-    if (!selects_all(one)) text += " (" + one.expression + ")";
+  for (const auto& [topic, entry] : topics) {
+    text.append(text.empty() ? "" : ", ").append(topic.value);
+    if (const auto& one = source_of(entry); !selects_all(one))
+      text.append(" (").append(one.expression).append(")");
   }
   return text.empty() ? "nothing" : text;
 }
@@ -65,11 +75,11 @@ bool covers_all(const Topics& wider, const Topics& narrower) {
 bool subscription_sets::set(const client_id& client, const std::vector<subscription>& wanted,
                             message_model model) {
   const auto topics = canonical_topics(wanted);
-  const auto text = text_of(topics);
+  const auto key = sha256_hex(text_of(topics));
   const bool broadcasts = model == message_model::broadcasting;
   const bool is_other_model = std::exchange(is_broadcasting_, broadcasts) != broadcasts;
-  if (const auto known = clients_.find(client); known != clients_.end() && known->second == text) {
-    sets_.at(text).newest = wanted;
+  if (const auto known = clients_.find(client); known != clients_.end() && known->second == key) {
+    sets_.at(key).newest = wanted;
     if (is_other_model) refresh();
     return false;
   }
@@ -79,20 +89,17 @@ bool subscription_sets::set(const client_id& client, const std::vector<subscript
   if (const auto former = awaited_.extract(client)) {
     const auto its = sets_.find(former.mapped());
     its->second.awaited_until.reset();
-    has_dropped |= its->first != text;
-    if (its->first != text) drop_if_unused(its);
+    has_dropped |= its->first != key;
+    if (its->first != key) drop_if_unused(its);
   }
-  auto& own = sets_[text];
-  if (!own.topics) {
-    by_topic parsed;
-    for (const auto& [topic, one] : topics)
-      count(parsed[topic] = std::make_shared<const topic_selection>(one), true);
-    own.topics = std::make_shared<const by_topic>(std::move(parsed));
+  auto& own = sets_[key];
+  if (!own.topics || std::exchange(own.is_widened, false)) {
+    replace_topics(own, topics);
     forget_unstored(wanted);
   }
   own.newest = wanted;
   if (own.members++ == 0) count_present(own, true);
-  clients_.emplace(client, text);
+  clients_.emplace(client, key);
   if (has_dropped || is_other_model || sets_before != std::pair{sets_.size(), present_sets_})
     refresh();
   return true;
@@ -104,6 +111,8 @@ bool subscription_sets::remove(const client_id& client) {
   const auto its = sets_.find(known.mapped());
   if (--its->second.members > 0) return false;
   count_present(its->second, false);
+  its->second.newest = std::vector<subscription>{};
+  if (its->second.awaited_until) limit_awaited(its->second);
   drop_if_unused(its);
   refresh();
   return true;
@@ -157,6 +166,40 @@ void subscription_sets::count(const selection& one, bool is_added) {
   if (topic.counts.empty()) topics_.erase(source.topic);
 }
 
+void subscription_sets::replace_topics(one_set& set,
+                                       const std::map<topic_name, subscription>& topics) {
+  by_topic parsed;
+  set.expression_bytes = 0;
+  for (const auto& [topic, one] : topics) {
+    count(parsed[topic] = std::make_shared<const topic_selection>(one), true);
+    if (!selects_all(one)) set.expression_bytes += one.expression.size();
+  }
+  if (const auto former =
+        std::exchange(set.topics, std::make_shared<const by_topic>(std::move(parsed))))
+    for (const auto& [topic, one] : *former)
+      count(one, false);
+}
+
+/// For a set that has just lost its last member.
+void subscription_sets::limit_awaited(one_set& set) {
+  std::size_t topics = 0, bytes = 0;
+  for (const auto& [key, one] : sets_)
+    if (one.members == 0) {
+      topics += one.topics->size();
+      bytes += one.expression_bytes;
+    }
+  if (topics > awaited_topics_max) {
+    awaited_.erase(std::exchange(set.awaited, {}));
+    set.awaited_until.reset();
+  } else if (bytes > awaited_expression_bytes_max) {
+    std::map<topic_name, subscription> all;
+    for (const auto& [topic, one] : *set.topics)
+      all.emplace(topic, subscription{topic});
+    replace_topics(set, all);
+    set.is_widened = true;
+  }
+}
+
 void subscription_sets::count_present(const one_set& set, bool is_added) {
   present_sets_ = is_added ? present_sets_ + 1 : present_sets_ - 1;
   for (const auto& [topic, one] : *set.topics) {
@@ -198,7 +241,7 @@ void subscription_sets::refresh() {
   const bool differ = !is_broadcasting_ && (sets_.size() > 1 || lacks_inherited);
   has_changed_ |= std::exchange(differ_, differ) || differ;
   if (sets_.size() > compared_sets_max) return;
-  for (auto& [text, one] : sets_)
+  for (auto& [key, one] : sets_)
     one.is_covered = differ && std::ranges::any_of(sets_, [&own = *one.topics](const auto& other) {
                        const auto& theirs = *other.second.topics;
                        return other.second.members > 0 && &theirs != &own && covers_all(theirs, own)
@@ -222,7 +265,7 @@ std::vector<subscription> subscription_sets::selections() const {
     if (!remoting::is_valid_utf8(topic.value)) continue;
     bool fits = entry.counts.size() <= per_topic_max;
     for (auto one = entry.counts.begin(); fits && one != entry.counts.end(); ++one)
-      fits = remoting::is_valid_utf8(one->first.second)
+      fits = remoting::is_valid_utf8(one->second.first->source().expression)
              && (bytes += one->first.second.size()) <= bytes_max;
     if (!fits) result.push_back({topic});
     for (auto one = entry.counts.begin(); fits && one != entry.counts.end(); ++one)
@@ -237,8 +280,8 @@ const subscription_sets::one_set* subscription_sets::find(const client_id& clien
 }
 
 std::string subscription_sets::of(const client_id& client) const {
-  const auto known = clients_.find(client);
-  return known == clients_.end() ? std::string{} : known->second;
+  const auto* own = find(client);
+  return own == nullptr ? std::string{} : text_of(*own->topics);
 }
 
 const std::vector<subscription>* subscription_sets::common() const {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,7 @@ public:
   /// True: no member has its subscriptions any more.
   bool remove(const client_id& client);
   /// The subscriptions of this member outlast its removal, until that time or its next `set`.
+  /// No memory budget counts them then, so large ones are kept as `*`, and too many are not kept.
   void await(const client_id& client, time_point until);
   /// `differed`: they are the `selections` of that time. Otherwise all members had them, and `*`
   /// also stands for an expression that `filters_after` does not keep.
@@ -77,23 +79,29 @@ private:
 
   struct one_set {
     std::shared_ptr<const by_topic> topics;
-    std::vector<subscription> newest{}; ///< of the last heartbeat
+    std::vector<subscription> newest{}; ///< of the last heartbeat, while it has members
     std::size_t members = 0;
+    std::size_t expression_bytes = 0; ///< in `topics`
     std::optional<time_point> awaited_until{};
     client_id awaited{}; ///< empty if there are several
     bool is_covered = false;
+    bool is_widened = false; ///< it has no members, and `topics` select all
   };
   /// The distinct selections of all sets in one topic.
   struct topic_entry {
-    std::map<std::pair<expression_type, std::string>, std::pair<selection, std::size_t>> counts;
+    /// Each key points into the selection of its entry.
+    std::map<std::pair<expression_type, std::string_view>, std::pair<selection, std::size_t>>
+      counts;
     std::size_t present_sets = 0;
     /// What any of them selects. Requests share it, so that a change shows in its address.
     mutable std::shared_ptr<const member_selection> any{};
   };
-  using set_map = std::map<std::string, one_set>; ///< by the text of `of`
+  using set_map = std::map<std::string, one_set>; ///< by a digest of the text of `of`
 
   const one_set* find(const client_id& client) const;
   void count(const selection& one, bool is_added);
+  void replace_topics(one_set& set, const std::map<topic_name, subscription>& topics);
+  void limit_awaited(one_set& set);
   void count_present(const one_set& set, bool is_added);
   set_map::iterator drop_if_unused(set_map::iterator set);
   void forget_unstored(const std::vector<subscription>& wanted);

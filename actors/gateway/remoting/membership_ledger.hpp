@@ -70,7 +70,8 @@ private:
 
   static constexpr std::size_t member_bytes = 4'096;
   static constexpr std::size_t subscription_bytes = 512;
-  static constexpr std::size_t copies = 4;
+  /// Of an expression: two in the session, four in the group, and two in what it publishes.
+  static constexpr std::size_t copies = 8;
 
   void erase(const key& who) {
     if (const auto known = entries_.extract(who)) bytes_ -= known.mapped();

@@ -110,6 +110,40 @@ TEST_CASE("C16 subscription_sets: a lost member counts for a while, and has no q
   CHECK_FALSE(sets.differ());
 }
 
+TEST_CASE("C16 subscription_sets: a lost member with long expressions counts as selecting all") {
+  group sets;
+  sets.set({"present"}, to("orders", "paid"));
+  const auto wanted = [](char letter) { return to("orders", std::string(60'000, letter)); };
+  for (const char letter : {'a', 'b', 'c'}) {
+    const client_id lost{std::string{letter}};
+    sets.set(lost, wanted(letter));
+    CHECK(sets.read("present", "paid")->takes(tagged("viewed"))); // nobody selects it
+    sets.await(lost, start);
+    sets.remove(lost);
+  }
+  CHECK_FALSE(sets.read("present", "paid")->takes(tagged("viewed")));
+  CHECK_FALSE(sets.read("present", "paid")->takes(tagged(std::string(60'000, 'c'))));
+  sets.set({"c"}, wanted('c'));
+  CHECK(sets.of({"c"}) == "orders (" + std::string(60'000, 'c') + ")");
+  CHECK(sets.read("present", "paid")->takes(tagged("viewed")));
+}
+
+TEST_CASE("subscription_sets: lost members keep a limited number of topics") {
+  group sets;
+  for (const std::string name : {"a", "b", "c"}) {
+    std::vector<subscription> wanted(10'000);
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+      wanted[i].topic = {name + std::to_string(i)};
+    sets.set({name}, wanted);
+    sets.await({name}, start);
+    sets.remove({name});
+  }
+  CHECK(sets.size() == 2);
+  CHECK(sets.set({"c"}, to("orders")));
+  sets.expire(start);
+  CHECK(sets.size() == 1);
+}
+
 TEST_CASE("C16 subscription_sets: a new master respects the members that it does not know yet") {
   group sets;
   SUBCASE("they differed") { sets.inherit({{orders, "paid"}, {orders, "*"}}, true, start); }
