@@ -113,10 +113,10 @@ TEST_CASE("C16 subscription_sets: a lost member counts for a while, and has no q
 TEST_CASE("C16 subscription_sets: a lost member with long expressions counts as selecting all") {
   group sets;
   sets.set({"present"}, to("orders", "paid"));
-  const auto wanted = [](char letter) { return to("orders", std::string(60'000, letter)); };
-  for (const char letter : {'a', 'b', 'c'}) {
-    const client_id lost{std::string{letter}};
-    sets.set(lost, wanted(letter));
+  const auto wanted = [](char tag) { return to("orders", std::string(60'000, tag)); };
+  for (const char tag : {'a', 'b', 'c'}) {
+    const client_id lost{std::string{tag}};
+    sets.set(lost, wanted(tag));
     CHECK(sets.read("present", "paid")->takes(tagged("viewed"))); // nobody selects it
     sets.await(lost, start);
     sets.remove(lost);
