@@ -36,31 +36,62 @@ void broadcast_tracker::note_join(const join_consumer_group& joined,
   member.topics = std::move(topics);
   member.is_joining = true;
   const auto finish = [this, group = joined.group, client = joined.client](
-                        const group_summary& now) { save(group, client, now.clients); };
+                        const host_members& host) { save(group, client, host); };
   const auto fail = [this, group = joined.group, client = joined.client](const caf::error&) {
     if (const auto known = members_.find(group); known != members_.end())
       known->second.erase(client);
   };
-  broker_.with_group(joined.group, [=, this](const caf::expected<consumer_group_handle>& group) {
+  broker_.with_group(joined.group, [=, this, name = joined.group, client = joined.client](
+                                     const caf::expected<consumer_group_handle>& group) {
     if (!group) return fail(group.error());
-    broker_.request(*group, get_group_summary{false}).then(finish, fail);
+    broker_.request(*group, get_host_members{client}).then(finish, fail);
+    drop_offline_when_due(name, *group);
   });
 }
 
-/// `running`: the group's members after the join, which it may have refused.
+/// `host`: as it is after the join, which the group may have refused.
 void broadcast_tracker::save(const group_name& group, const client_id& client,
-                             const std::vector<client_id>& running) {
+                             const host_members& host) {
   auto* member = find(group, client);
   if (member == nullptr) return;
   member->is_joining = false;
   // Unless the group is full, a member that is missing has joined, and exited already.
-  if (std::ranges::binary_search(running, client)
-      || std::ssize(running) < broker_.config().group_members_max)
+  if (std::ranges::binary_search(host.running, client)
+      || std::cmp_less(host.in_group, broker_.config().group_members_max))
     broker_.send(broker_.metadata_store(),
-                 save_broadcast_member{group, client, member->topics, running});
-  std::erase_if(members_.at(group), [&](const auto& one) {
-    return !one.second.is_joining && !std::ranges::binary_search(running, one.first);
-  });
+                 save_broadcast_member{group, client, member->topics, host.running});
+  // The log replaces one of these with the new member.
+  auto& members = members_.at(group);
+  for (const auto at : same_host_entries(client, members))
+    if (!at->second.is_joining && !std::ranges::binary_search(host.running, at->first))
+      members.erase(at);
+}
+
+/// This bounds the table. It reads all members, so it waits for half as many joins as there are.
+void broadcast_tracker::drop_offline_when_due(const group_name& group,
+                                              const consumer_group_handle& actor) {
+  constexpr std::size_t joins_min = 16;
+  const auto known = members_.find(group);
+  if (known == members_.end() || ++joins_[group] < std::max(joins_min, known->second.size() / 2))
+    return;
+  joins_.erase(group);
+  const auto drop = [this, group](const group_summary& now) {
+    if (const auto found = members_.find(group); found != members_.end())
+      std::erase_if(found->second, [&](const auto& one) {
+        return !one.second.is_joining && !std::ranges::binary_search(now.clients, one.first);
+      });
+  };
+  broker_.request(actor, get_group_summary{false}).then(drop, [](const caf::error&) {});
+}
+
+void broadcast_tracker::forget(const group_name& group) {
+  members_.erase(group);
+  joins_.erase(group);
+}
+
+void broadcast_tracker::clear() {
+  members_.clear();
+  joins_.clear();
 }
 
 void broadcast_tracker::note_pull(local_pull& pull) {

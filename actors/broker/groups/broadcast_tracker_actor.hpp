@@ -54,8 +54,8 @@ public:
   void log_positions_when_due();
 
   void forget_positions(const group_name& group, const topic_name& topic);
-  void forget(const group_name& group) { members_.erase(group); }
-  void clear() { members_.clear(); }
+  void forget(const group_name& group);
+  void clear();
 
 private:
   struct broadcaster {
@@ -69,8 +69,8 @@ private:
 
   broadcaster* find(const group_name& group, const client_id& client);
   void ask(const group_name& group, broadcaster& member);
-  void save(const group_name& group, const client_id& client,
-            const std::vector<client_id>& running);
+  void save(const group_name& group, const client_id& client, const host_members& host);
+  void drop_offline_when_due(const group_name& group, const consumer_group_handle& actor);
   void log_slowest(const group_name& group, const broadcast_members& known);
   std::int32_t queue_count(const group_name& group, const topic_config& topic,
                            const std::set<client_id>& readers);
@@ -81,6 +81,7 @@ private:
 
   const broker_context& broker_;
   std::map<group_name, std::map<client_id, broadcaster>> members_;
+  std::map<group_name, std::size_t> joins_; ///< since offline members were dropped
   caf::actor_clock::time_point next_round_{};
 };
 

@@ -136,7 +136,8 @@ broadcast_members broadcasters_of(pointer self, const group_name& group) {
 void save_broadcaster(pointer self, const save_broadcast_member& joined) {
   if (self->state.role == metadata_role::following) return;
   const auto& parts = self->state.parts;
-  auto rows = changes_after_join(broadcasters_of(self, joined.group), joined);
+  const auto known = parts.tables.cuts().rows_for_join(joined.group, joined.client);
+  auto rows = changes_after_join(broadcast_members_in(known), joined);
   // The ended rows come first. The rows that replace them keep their time.
   std::map<topic_name, wall_time_ms> since;
   for (auto& row : rows.readers) {

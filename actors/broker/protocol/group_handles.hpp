@@ -20,6 +20,7 @@ using consumer_group_handle = typed_handle<
   void(struct prepare_lane), void(struct read_policy_changed),
   struct pull_selection(struct select_for_pull), void(struct pull_stopped),
   void(struct inherit_subscriptions), void(struct expire_subscriptions),
+  struct host_members(struct get_host_members),
   struct message_progress(struct get_message_progress), struct due_work(struct catch_up_clock)>;
 
 /// A producer group on a broker: who lives.

@@ -8,12 +8,6 @@
 
 namespace cafmq {
 
-namespace {
-
-constexpr const char* slowest_member = "slowest member";
-
-} // namespace
-
 std::string_view host_of_generated_id(std::string_view id) {
   const auto at = id.find('@');
   constexpr auto none = std::string_view::npos;

@@ -3,6 +3,7 @@
 #include <caf/actor_addr.hpp>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -31,6 +32,28 @@ inline constexpr std::int64_t added_queue_unread = -2;
 /// The host of `HOST@PID#TIME`. Empty for an id that outlasts its process.
 std::string_view host_of_generated_id(std::string_view id);
 
+/// The iterators of a sorted table for `client` or, if its id is generated, for all generated ids
+/// of its host. `from(id)` is the lower bound of `id`, and `id_of` gives null at the end.
+template <class From, class IdOf>
+auto same_host_entries(const client_id& client, const From& from, const IdOf& id_of) {
+  const auto host = host_of_generated_id(client.value);
+  const auto first = host.empty() ? client : client_id{std::string{host} + '@'};
+  std::vector<decltype(from(first))> found;
+  for (auto at = from(first); const client_id* id = id_of(at); ++at) {
+    if (host.empty() ? *id != client : !id->value.starts_with(first.value)) break;
+    if (host_of_generated_id(id->value) == host) found.push_back(at);
+  }
+  return found;
+}
+template <class Map>
+auto same_host_entries(const client_id& client, Map& by_client) {
+  return same_host_entries(
+    client, [&](const client_id& id) { return by_client.lower_bound(id); },
+    [&](auto at) { return at == by_client.end() ? nullptr : &at->first; });
+}
+
+/// The client of a `slowest_member_row`.
+inline constexpr const char* slowest_member = "slowest member";
 /// The row that says that all members of the group have consumed the queue up to `offset`.
 checked_reader slowest_member_row(const group_name& group, const local_queue& queue,
                                   queue_offset offset);
@@ -44,12 +67,20 @@ struct broadcast_members {
 struct load_broadcast_members {
   group_name group;
 };
+/// To a group, after a join. Response: `host_members`.
+struct get_host_members {
+  client_id client;
+};
+struct host_members {
+  std::vector<client_id> running{}; ///< those of `same_host_entries`, sorted
+  std::size_t in_group = 0;         ///< the number of all its members
+};
 /// To the metadata store, after a join.
 struct save_broadcast_member {
   group_name group;
   client_id client;
   std::set<topic_name> topics{};
-  std::vector<client_id> running{}; ///< all members of the group, sorted
+  std::vector<client_id> running{}; ///< as in `host_members`
 };
 
 /// To the metadata store: a remoting member pulls at a position that its connection has not served.
@@ -75,8 +106,9 @@ struct add_broadcast_queues {
 
 broadcast_members broadcast_members_in(const cut_changes& of_group);
 broadcast_progress broadcast_progress_in(const cut_table& table);
-/// The rows to log. A new member whose id is made of its process id replaces an offline one of its
-/// host, as it takes over that one's offset file. Any other one may begin at the first offset.
+/// The rows to log. `known` needs only `cut_table::rows_for_join`. A new member whose id is made of
+/// its process id replaces an offline one of its host, as it takes over that one's offset file. Any
+/// other one may begin at the first offset.
 cut_changes changes_after_join(const broadcast_members& known, const save_broadcast_member& joined);
 
 /// How far one member is on this broker. A new master knows only where the slowest one was.
@@ -112,6 +144,8 @@ slowest_member_rows(const group_name& group, const broadcast_members& known,
 CAFMQ_LOCAL_MESSAGE(cafmq::check_broadcast_start)
 CAFMQ_LOCAL_MESSAGE(cafmq::broadcast_start_checked)
 CAFMQ_LOCAL_MESSAGE(cafmq::add_broadcast_queues)
+CAFMQ_LOCAL_MESSAGE(cafmq::get_host_members)
+CAFMQ_LOCAL_MESSAGE(cafmq::host_members)
 CAFMQ_LOCAL_MESSAGE(cafmq::broadcast_members)
 CAFMQ_LOCAL_MESSAGE(cafmq::load_broadcast_members)
 CAFMQ_LOCAL_MESSAGE(cafmq::save_broadcast_member)

@@ -65,6 +65,33 @@ std::vector<checked_reader> cut_table::members_of(const topic_name& topic) const
   return result;
 }
 
+cut_changes cut_table::rows_for_join(const group_name& group, const client_id& client) const {
+  cut_changes result;
+  const auto known = readers_.find(group);
+  if (known == readers_.end()) return result;
+  const auto& rows = known->second;
+  for (auto first = rows.begin(); first != rows.end();) {
+    auto queue = first->first.first;
+    const auto from = [&](const client_id& id) { return rows.lower_bound({queue, id}); };
+    const auto id_of = [&](auto at) {
+      return at == rows.end() || at->first.first != queue ? nullptr : &at->first.second;
+    };
+    if (queue.id == membership_queue) {
+      for (const auto at : same_host_entries(client, from, id_of))
+        result.readers.push_back(at->second);
+    } else if (const auto slowest = rows.find({queue, {slowest_member}}); slowest != rows.end()) {
+      result.readers.push_back(slowest->second);
+    }
+    if (queue.id.value == INT32_MAX) { // no queue has this id
+      ++first;
+      continue;
+    }
+    ++queue.id.value;
+    first = from({});
+  }
+  return result;
+}
+
 const checked_reader* cut_table::find(const checked_reader& reader) const {
   const auto known = readers_.find(reader.group);
   if (known == readers_.end()) return nullptr;

@@ -39,6 +39,9 @@ public:
   const checked_reader* find(const checked_reader& reader) const;
   /// Applied to an empty table, it gives this one, or its part that concerns `group`.
   cut_changes snapshot(const group_name* group = nullptr) const;
+  /// The part of the group's rows that a broadcasting member's join can change: the memberships of
+  /// its host, and the slowest offsets. The cost does not grow with the members of other hosts.
+  cut_changes rows_for_join(const group_name& group, const client_id& client) const;
   /// The membership rows of broadcasting consumers: all, or those of one topic.
   std::vector<checked_reader> members() const;
   std::vector<checked_reader> members_of(const topic_name& topic) const;
