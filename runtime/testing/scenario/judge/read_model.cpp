@@ -172,7 +172,8 @@ private:
       auto until = next == story_.steps.end() ? run_.ended : next->at;
       // A forced move discards what only the old site has confirmed.
       for (const auto& move : replicas.forced_moves())
-        if (move.copied <= one.at && one.at <= command_end(move.by, story_, run_))
+        if (applies(allowance::forced_site, story_) && move.copied <= one.at
+            && one.at <= command_end(move.by, story_, run_))
           until = std::min(until, move.by.at);
       if (is_of_kind(*own)) result.push_back({*own, one.who, one.at, until});
     }
