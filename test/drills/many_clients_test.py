@@ -1,6 +1,4 @@
-"""A scenario's cost is linear in its clients. glibc counts the allocations, which a seed repeats exactly.
-
-Broadcasting members are an exception: the broker reads the list of all of them at each join."""
+"""A scenario's cost is linear in its clients. glibc counts the allocations, which a seed repeats exactly."""
 
 import os
 import re
@@ -15,6 +13,7 @@ REPLICAS = {"brokers": {"broker-a": {}, "broker-a-2": {"slaveOf": "broker-a"}, "
 # The keys of the many clients, the step, and the cluster.
 CASES = {
     "members": ({"consumes": "orders", "group": "billing"}, RESTART, {}),
+    "broadcasting": ({"consumes": "orders", "group": "screens", "broadcasting": True}, RESTART, {}),
     "producers": ({"sends": "orders", "every": "1s"}, RESTART, {}),
     "frozen members": ({"consumes": "orders", "group": "billing"}, {"at": "1s", "freeze": "MANY", "for": "1s"}, {}),
     "isolated master": ({"consumes": "orders", "group": "billing"}, {"at": "1s", "isolate": "broker-a", "for": "1s"}, REPLICAS),
