@@ -10,9 +10,10 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <optional>
-#include <poll.h>
 #include <random>
 #include <set>
+#include <span>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <system_error>
@@ -35,7 +36,9 @@ using steady = std::chrono::steady_clock;
 
 /// As much as a sender's and a receiver's buffers hold; then the sender must wait.
 constexpr std::size_t held_bytes_max = 4 * 1024 * 1024;
-constexpr int backlog = 128;
+/// In the key of an epoll event, above a listener's port. The key of a connection's end is twice
+/// its number plus its index, and 0 is the wake-up.
+constexpr std::uint64_t listener_key = std::uint64_t{1} << 63U;
 
 [[noreturn]] void fail(const char* what) {
   throw std::system_error{errno, std::generic_category(), what};
@@ -98,6 +101,7 @@ struct end_point {
   bool end_is_told = false; ///< to the other end
   bool is_full = false;     ///< its socket takes nothing now
   bool is_readable = true;
+  std::uint32_t watched = 0; ///< its events in the epoll set
 
   bool has_work() const { return !end_is_told && (has_ended || !said.empty()); }
 };
@@ -119,8 +123,8 @@ struct connection {
   std::uint16_t client_port = 0;
   std::uint16_t node_port = 0; ///< 0: no server is chosen yet
   steady::time_point accepted = steady::now();
-  bool has_owner = false; ///< the name of the first end was looked up
-  bool is_open = false;   ///< the node's socket is there, though perhaps not connected yet
+  std::optional<steady::time_point> due{}; ///< its entry among the timers
+  bool is_open = false; ///< the node's socket is there, though perhaps not connected yet
   bool is_over = false;
 };
 
@@ -128,8 +132,10 @@ struct connection {
 
 class link_relay::inside {
 public:
-  inside() : wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-    if (wake_ < 0) fail("no event for a relay");
+  inside()
+      : wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
+    if (wake_ < 0 || epoll_ < 0) fail("no event for a relay");
+    watch(EPOLL_CTL_ADD, wake_, EPOLLIN, 0);
     raise_file_limit(); // each connection takes two
     thread_ = std::thread{[this] { run(); }};
   }
@@ -141,7 +147,7 @@ public:
     }
     wake();
     thread_.join();
-    for (auto& one : connections_)
+    for (auto& [number, one] : connections_)
       for (auto& end : one.ends)
         if (end.socket >= 0) ::close(end.socket);
     for (auto& port : ports_) {
@@ -149,6 +155,7 @@ public:
       ::close(port.reservation);
     }
     ::close(wake_);
+    ::close(epoll_);
   }
 
   std::uint16_t reserve(relay_port port) {
@@ -210,6 +217,9 @@ public:
   void apply(const step& what) {
     const std::lock_guard lock{mutex_};
     rules_.apply(what);
+    if (what.who.size() < 2) return resume_all();
+    for (const auto& name : what.who)
+      if (auto stalled = stalled_.extract(name)) touched_.merge(stalled.mapped());
     wake();
   }
 
@@ -246,17 +256,31 @@ private:
   void close_unhealthy(const std::string& name) {
     find_owners(); // a link may have been cut just now
     const auto& node = nodes_[name];
-    for (auto& one : connections_)
-      if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name))
+    for (auto& [number, one] : connections_)
+      if (one.dialed->patience && one.ends[1].name == name && !node.is_up_for(one.ends[0].name)) {
         one.is_over = true;
+        touched_.insert(number);
+      }
+    resume_all();
+  }
+
+  void resume_all() {
+    for (auto& [name, numbers] : std::exchange(stalled_, {}))
+      touched_.merge(numbers);
     wake();
   }
 
-  void listen(relay_port& port) const {
+  void watch(int operation, int socket, std::uint32_t events, std::uint64_t key) const {
+    epoll_event wanted{events, {.u64 = key}};
+    ::epoll_ctl(epoll_, operation, socket, &wanted);
+  }
+
+  void listen(relay_port& port) {
     if (port.listener >= 0) return;
     port.listener = bound_socket(port.number);
-    if (::listen(port.listener, backlog) != 0) fail("a relay cannot listen");
-    wake();
+    if (::listen(port.listener, SOMAXCONN) != 0) fail("a relay cannot listen");
+    watch(EPOLL_CTL_ADD, port.listener, EPOLLIN, listener_key | port.number);
+    resume_all();
   }
 
   /// A node that is starting must refuse connections, not take and close them.
@@ -274,36 +298,51 @@ private:
     static_cast<void>(!::write(wake_, &one, sizeof one));
   }
 
+  /// A round visits only the connections that have an event, a timer or a changed link.
   void run() {
     name_this_thread("relay");
-    std::vector<pollfd> sockets;
+    std::array<epoll_event, 256> events{};
     std::unique_lock lock{mutex_};
     while (!is_ending_) {
-      take_readiness(sockets);
       find_owners();
       const auto now = steady::now();
       if (now >= next_probe_) follow_starting_nodes();
-      for (auto& one : connections_)
-        carry(one, now);
-      std::erase_if(connections_, [](const connection& one) { return one.is_over; });
-      const auto limit = wanted(sockets, now);
+      for (auto timer = timers_.begin(); timer != timers_.end() && timer->first <= now; ++timer)
+        touched_.insert(timer->second);
+      for (const auto number : std::exchange(touched_, {}))
+        visit(number, now);
+      const auto limit = longest_wait(now);
       lock.unlock();
-      ::poll(sockets.data(), sockets.size(), limit);
-      std::uint64_t count = 0;
-      static_cast<void>(!::read(wake_, &count, sizeof count));
+      const auto count = ::epoll_wait(epoll_, events.data(), events.size(), limit);
       lock.lock();
+      for (const auto& one : std::span{events}.first(std::max(count, 0)))
+        take_event(one.data.u64);
     }
   }
 
-  void take_readiness(const std::vector<pollfd>& sockets) {
-    std::set<int> ready;
-    for (const auto& one : sockets)
-      if (one.revents != 0) ready.insert(one.fd);
-    for (auto& one : connections_)
-      for (auto& side : one.ends)
-        side.is_readable = ready.contains(side.socket);
-    for (auto& port : ports_)
-      if (ready.contains(port.listener)) accept_all(port);
+  void take_event(std::uint64_t key) {
+    if (key == 0) {
+      std::uint64_t count = 0;
+      static_cast<void>(!::read(wake_, &count, sizeof count));
+    } else if ((key & listener_key) != 0) {
+      accept_all(*std::ranges::find(ports_, key - listener_key, &relay_port::number));
+    } else if (const auto found = connections_.find(key / 2); found != connections_.end()) {
+      found->second.ends[key % 2].is_readable = true;
+      touched_.insert(found->first);
+    }
+  }
+
+  void visit(std::uint64_t number, steady::time_point now) {
+    const auto found = connections_.find(number);
+    if (found == connections_.end()) return;
+    auto& one = found->second;
+    if (const auto due = std::exchange(one.due, {})) timers_.erase({*due, number});
+    if (const auto stalled = stalled_.find(one.ends[0].name); stalled != stalled_.end())
+      stalled->second.erase(number);
+    carry(one, now);
+    if (!one.is_over) return await_next(one, now);
+    unnamed_.erase(number);
+    connections_.erase(found);
   }
 
   void accept_all(relay_port& port) {
@@ -314,9 +353,11 @@ private:
                                    SOCK_CLOEXEC | SOCK_NONBLOCK);
       if (socket < 0) return;
       send_at_once(socket);
-      auto& one = connections_.emplace_back();
+      auto& one = connections_[++accepted_];
       one.dialed = &port;
-      one.number = ++accepted_;
+      one.number = accepted_;
+      unnamed_.insert(one.number);
+      touched_.insert(one.number);
       one.client_port = ntohs(from.sin_port);
       one.ends[0].socket = socket;
     }
@@ -324,13 +365,13 @@ private:
 
   /// That takes milliseconds, so it is done only while links differ or programs are recorded.
   void find_owners() {
-    if ((rules_.is_uniform() && capture_ == nullptr)
-        || std::ranges::all_of(connections_, &connection::has_owner))
-      return;
+    if ((rules_.is_uniform() && capture_ == nullptr) || unnamed_.empty()) return;
     socket_owners owners{processes_, connected_};
-    for (auto& one : connections_)
-      if (!std::exchange(one.has_owner, true))
-        one.ends[0].name = owners.owner_of({one.client_port, one.dialed->number});
+    for (const auto number : std::exchange(unnamed_, {})) {
+      auto& one = connections_.at(number);
+      one.ends[0].name = owners.owner_of({one.client_port, one.dialed->number});
+    }
+    if (auto stalled = stalled_.extract("")) touched_.merge(stalled.mapped()); // to be filed anew
   }
 
   void choose_server(connection& one, steady::time_point now) {
@@ -440,44 +481,56 @@ private:
       ::shutdown(other.socket, SHUT_WR);
   }
 
-  /// Fills in what to wait for; returns for how long, as poll wants it.
-  int wanted(std::vector<pollfd>& sockets, steady::time_point now) const {
-    sockets.assign(1, {wake_, POLLIN, 0});
-    std::optional<steady::time_point> next;
-    for (const auto& port : ports_)
-      if (port.listener >= 0) sockets.push_back({port.listener, POLLIN, 0});
-    if (const auto waiting = std::ranges::find(connections_, 0, &connection::node_port);
-        waiting != connections_.end())
-      next = waiting->accepted + *waiting->dialed->patience;
-    if (std::ranges::any_of(ports_, &relay_port::awaits_node)) next = next_probe_;
-    for (const auto& one : connections_)
-      for (int i : {0, 1}) {
-        const auto& end = one.ends[i];
-        const auto& other = one.ends[1 - i];
-        const bool hears = !end.has_ended && end.said.size() < held_bytes_max;
-        const int events = (hears ? POLLIN : 0) | (end.is_full ? POLLOUT : 0);
-        if (end.socket >= 0 && events != 0)
-          sockets.push_back({end.socket, static_cast<short>(events), 0});
-        if (!one.is_open || !end.has_work() || other.is_full || link(one, i).is_cut) continue;
-        auto due = end.said.next_arrival();
-        if (!due && end.has_ended) due = now;
-        if (due) next = std::min(next.value_or(*due), *due);
+  /// Files the connection under whatever lets it go on: its sockets, a time, or another step.
+  void await_next(connection& one, steady::time_point now) {
+    bool is_stalled = !one.is_open;
+    if (one.node_port == 0) one.due = one.accepted + *one.dialed->patience;
+    for (int i : {0, 1}) {
+      auto& end = one.ends[i];
+      const bool hears = !end.has_ended && end.said.size() < held_bytes_max;
+      const std::uint32_t events = (hears ? EPOLLIN : 0U) | (end.is_full ? EPOLLOUT : 0U);
+      if (end.socket >= 0 && events != end.watched) {
+        const int change = events == 0 ? EPOLL_CTL_DEL : EPOLL_CTL_MOD;
+        watch(end.watched == 0 ? EPOLL_CTL_ADD : change, end.socket, events, 2 * one.number + i);
+        end.watched = events;
       }
-    if (!next) return -1;
-    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(*next - now).count();
-    return static_cast<int>(std::max<std::int64_t>(wait, 0));
+      end.is_readable = false;
+      if (!one.is_open || !end.has_work() || one.ends[1 - i].is_full) continue;
+      const auto due = end.said.next_arrival().value_or(now);
+      if (link(one, i).is_cut)
+        is_stalled = true;
+      else
+        one.due = std::min(one.due.value_or(due), due);
+    }
+    if (one.due) timers_.emplace(*one.due, one.number);
+    if (is_stalled) stalled_[one.ends[0].name].insert(one.number);
+  }
+
+  /// In milliseconds, as epoll wants it.
+  int longest_wait(steady::time_point now) const {
+    auto next = timers_.empty() ? steady::time_point::max() : timers_.begin()->first;
+    if (std::ranges::any_of(ports_, &relay_port::awaits_node)) next = std::min(next, next_probe_);
+    if (next == steady::time_point::max()) return -1;
+    const auto wait = std::chrono::ceil<std::chrono::milliseconds>(next - now).count();
+    return static_cast<int>(std::clamp<std::int64_t>(wait, 0, INT32_MAX));
   }
 
   std::mutex mutex_;
   int wake_ = -1;
+  int epoll_ = -1;
   bool is_ending_ = false;
   link_rules rules_;
   steady::time_point next_probe_;
   std::list<relay_port> ports_;
   std::map<std::string, node_state> nodes_;
   std::map<std::string, pid_t> processes_;
-  std::map<pid_t, std::string> connected_; ///< for `socket_owners`
-  std::list<connection> connections_;
+  std::map<pid_t, std::string> connected_;          ///< for `socket_owners`
+  std::map<std::uint64_t, connection> connections_; ///< by number, as in the following sets
+  std::set<std::uint64_t> touched_;                 ///< for the next round
+  std::set<std::uint64_t> unnamed_; ///< the name of the first end was not looked up yet
+  std::set<std::pair<steady::time_point, std::uint64_t>> timers_;
+  /// They wait for a cut link or for a server. By the name of the first end.
+  std::map<std::string, std::set<std::uint64_t>> stalled_;
   std::uint64_t accepted_ = 0;
   traffic_capture* capture_ = nullptr;
   std::array<char, 65'536> buffer_{};

@@ -9,13 +9,16 @@ void link_rules::apply(const step& what) {
     change(others_, what);
     for (auto& [ends, link] : known_)
       change(link, what);
-  } else {
-    const auto& first = what.who[0];
-    const auto& second = what.who[1];
-    change(known_.try_emplace({first, second}, others_).first->second, what);
-    if (!what.one_way) change(known_.try_emplace({second, first}, others_).first->second, what);
+    std::erase_if(known_, [&](const auto& link) { return link.second == others_; });
+    return;
   }
-  std::erase_if(known_, [&](const auto& link) { return link.second == others_; });
+  const auto change_one = [&](const std::string& from, const std::string& to) {
+    const auto link = known_.try_emplace({from, to}, others_).first;
+    change(link->second, what);
+    if (link->second == others_) known_.erase(link);
+  };
+  change_one(what.who[0], what.who[1]);
+  if (!what.one_way) change_one(what.who[1], what.who[0]);
 }
 
 link_state link_rules::between(const std::string& from, const std::string& to) const {

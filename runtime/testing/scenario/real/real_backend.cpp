@@ -8,6 +8,7 @@
 #include "messages/errors.hpp"
 #include "runtime/system/actor_system.hpp"
 #include "runtime/system/own_program.hpp"
+#include "runtime/system/resource_limits.hpp"
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 #include "runtime/testing/scenario/deploy_steps.hpp"
 #include "runtime/testing/scenario/final_state.hpp"
@@ -67,6 +68,22 @@ caf::error check_for_real_processes(const story& of) {
     if (!one.imitates.empty()) return refusal("imitates" + end);
   if (has_remoting_clients(of) && !of.has_route_push) return refusal(R"("routePush": false)" + end);
   return {};
+}
+
+/// Starts only a few at a time, so that hundreds do not starve the nodes. Returns why one is not
+/// ready.
+std::string start_in_turn(process_table& processes, const std::set<std::string>& names) {
+  const auto at_once = static_cast<std::size_t>(2 * usable_cores());
+  const auto limit = [] { return std::chrono::steady_clock::now() + start_limit; };
+  std::vector<std::string> started;
+  for (const auto& name : names) {
+    if (started.size() >= at_once)
+      if (auto problem = processes.await_ready({started[started.size() - at_once]}, limit());
+          !problem.empty())
+        return problem;
+    processes.start(started.emplace_back(name));
+  }
+  return processes.await_ready(started, limit());
 }
 
 /// Call it in a handler. The system may refuse a process or a socket.
@@ -132,11 +149,10 @@ caf::error real_backend::open(const story& of) try {
     if (auto problem = add_topic(topic)) return problem;
   auto problem = operator_->create_groups();
   if (!problem.empty()) return refusal(problem);
-  std::vector<std::string> clients;
+  std::set<std::string> clients;
   for (const auto& client : scenario_.clients)
-    if (is_there_at_first(scenario_, client.name))
-      processes_->start(clients.emplace_back(client.name));
-  problem = processes_->await_ready(clients, steady::now() + start_limit);
+    if (is_there_at_first(scenario_, client.name)) clients.insert(client.name);
+  problem = start_in_turn(*processes_, clients);
   if (!problem.empty()) return refusal(problem);
   for (const auto& client : scenario_.clients)
     if (as_member(client) != nullptr) processes_->begin(client.name);
@@ -433,15 +449,13 @@ void real_backend::start(const std::string& name) {
       operator_->add_late(topic, name);
 }
 
-bool real_backend::has_shared_queues(const std::vector<std::string>& clients) {
+bool real_backend::has_shared_queues(const std::set<std::string>& clients) {
   collect();
   std::map<std::string, std::size_t> wanted;                         // by topic
   std::map<std::pair<std::string, std::string>, std::size_t> shared; // by group and topic
   for (const auto& client : scenario_.clients) {
     const auto* member = as_member(client);
-    if (member == nullptr || member->pops.count() > 0
-        || std::ranges::count(clients, client.name) == 0)
-      continue;
+    if (member == nullptr || member->pops.count() > 0 || !clients.contains(client.name)) continue;
     std::string problem;
     if (!wanted.contains(member->topic))
       wanted[member->topic] = look_->queues_of(member->topic, problem).size();

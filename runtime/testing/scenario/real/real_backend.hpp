@@ -59,7 +59,7 @@ private:
   std::map<std::string, std::string> active_name_servers();
   void write_client(client_role client);
   void start(const std::string& name);
-  bool has_shared_queues(const std::vector<std::string>& clients);
+  bool has_shared_queues(const std::set<std::string>& clients);
   void change_process(deed what, const std::string& name);
   void change_links(const step& what);
   void reconfigure(const step& what, const std::string& name);

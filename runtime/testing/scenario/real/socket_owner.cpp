@@ -102,35 +102,45 @@ std::uint64_t socket_owners::find_inode(connection_ends connection) {
   return inode_of(table_, connection);
 }
 
-bool socket_owners::has_socket(const std::string& name, pid_t process, const std::string& socket) {
-  const auto [files, is_new] = files_.try_emplace(process);
+socket_owners::socket_owners(const std::map<std::string, pid_t>& processes,
+                             std::map<pid_t, std::string>& known)
+    : processes_(processes), known_(known) {
+  std::erase_if(known_, [](const auto& one) { return ::kill(one.first, 0) != 0; });
+}
+
+void socket_owners::read_files(const std::string& name, pid_t process) {
+  if (!read_.insert(process).second) return;
   std::error_code problem; // the process may end meanwhile
-  if (is_new)
-    for (std::filesystem::directory_iterator i{"/proc/" + std::to_string(process) + "/fd", problem};
-         !problem && i != std::filesystem::directory_iterator{}; i.increment(problem)) {
-      std::error_code closed;
-      files->second.insert(std::filesystem::read_symlink(i->path(), closed));
-    }
-  if (!files->second.contains(socket)) return false;
-  known_.try_emplace(process, name);
-  return true;
+  for (std::filesystem::directory_iterator i{"/proc/" + std::to_string(process) + "/fd", problem};
+       !problem && i != std::filesystem::directory_iterator{}; i.increment(problem)) {
+    std::error_code closed;
+    files_.try_emplace(std::filesystem::read_symlink(i->path(), closed), process, name);
+  }
+}
+
+void socket_owners::search(const std::string& socket) {
+  const auto has_socket = [&](const std::string& name, pid_t process) {
+    read_files(name, process);
+    return files_.contains(socket);
+  };
+  for (const auto& [process, name] : known_ | std::views::reverse) // programs start last
+    if (has_socket(name, process)) return;
+  for (const auto& [name, process] : processes_)
+    if (has_socket(name, process)) return;
+  if (has_socket("", ::getpid())) return;
+  if (children_.empty()) children_ = child_table();
+  for (const auto& [name, process] : processes_)
+    for (const auto descendant : descendants_of(process, children_))
+      if (has_socket(name, descendant)) return;
 }
 
 std::string socket_owners::owner_of(connection_ends connection) {
   const auto inode = find_inode(connection);
   if (inode == 0) return {};
   const auto socket = "socket:[" + std::to_string(inode) + "]";
-  std::erase_if(known_, [](const auto& one) { return ::kill(one.first, 0) != 0; });
-  for (const auto& [process, name] : known_ | std::views::reverse) // programs start last
-    if (has_socket(name, process, socket)) return name;
-  for (const auto& [name, process] : processes_)
-    if (has_socket(name, process, socket)) return name;
-  if (has_socket("", ::getpid(), socket)) return {};
-  if (children_.empty()) children_ = child_table();
-  for (const auto& [name, process] : processes_)
-    for (const auto descendant : descendants_of(process, children_))
-      if (has_socket(name, descendant, socket)) return name;
-  return {};
+  if (!files_.contains(socket)) search(socket);
+  const auto found = files_.find(socket);
+  return found == files_.end() ? "" : known_.insert(found->second).first->second;
 }
 
 } // namespace cafmq::scenario

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <sys/types.h>
+#include <utility>
 
 namespace cafmq::scenario {
 
@@ -23,22 +24,25 @@ std::uint64_t inode_of(std::string_view table, connection_ends connection);
 class socket_owners {
 public:
   /// `known`: processes that have had connections, with their names. They are searched first, and
-  /// new ones are added. It must outlive this object.
-  socket_owners(const std::map<std::string, pid_t>& processes, std::map<pid_t, std::string>& known)
-      : processes_(processes), known_(known) {}
+  /// new ones are added. Both tables must outlive this object.
+  socket_owners(const std::map<std::string, pid_t>& processes, std::map<pid_t, std::string>& known);
 
   /// The name of the process that has the connection; empty: none of these.
   std::string owner_of(connection_ends connection);
 
 private:
   std::uint64_t find_inode(connection_ends connection);
-  bool has_socket(const std::string& name, pid_t process, const std::string& socket);
+  void read_files(const std::string& name, pid_t process);
+  /// Reads processes until one has the socket.
+  void search(const std::string& socket);
 
-  std::map<std::string, pid_t> processes_;
+  const std::map<std::string, pid_t>& processes_;
   std::map<pid_t, std::string>& known_;
   std::string table_;
   std::multimap<pid_t, pid_t> children_;
-  std::map<pid_t, std::set<std::string>> files_; ///< the targets of their descriptors
+  std::set<pid_t> read_;
+  /// The targets of their descriptors, with the process and its name.
+  std::map<std::string, std::pair<pid_t, std::string>> files_;
 };
 
 } // namespace cafmq::scenario
