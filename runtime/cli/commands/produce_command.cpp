@@ -350,6 +350,12 @@ private:
   std::int64_t first_unsent_line_ = 0;
 };
 
+failure oversized_line(const source_options& input, std::int64_t bytes) {
+  return {errc::message_illegal, "a message for " + input.topic + " has a body of "
+                                   + std::to_string(bytes) + " bytes; the limit is maxMessageSize, "
+                                   + std::to_string(input.body_bytes_max)};
+}
+
 exit_code produce(produce_options options) {
   const bool is_delayed = delay_of(options).has_value();
   check_combination(options, is_delayed);
@@ -357,10 +363,15 @@ exit_code produce(produce_options options) {
   if (options.mode == "batched" && (options.batch > 1 || is_sent_alone)) options.mode = "sync";
   const auto values = client_settings(options);
   auto input = options.source;
-  input.whole_bytes_max = values.producer.max_message_size;
+  input.body_bytes_max = values.producer.max_message_size;
   message_source source{input};
   stop_signal stop;
   send_receipts outcome{options.json};
+  source.watch_oversized({.is_stopped = [&] { return stop.requested(); },
+                          .report =
+                            [&](std::int64_t line, std::int64_t bytes) {
+                              outcome.failed(oversized_line(input, bytes), std::span{&line, 1});
+                            }});
   client shared{values.client, spoken_log()};
   const bool is_topic_checked = options.source.deduplication_key.empty()
                                 || warn_unless_deduplicated(shared, options.source.topic);

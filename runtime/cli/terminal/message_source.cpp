@@ -73,7 +73,7 @@ std::string message_source::input_name() const { return file_ ? options_.file : 
 
 /// Stops at the limit, because the input may be endless.
 void message_source::read_whole() {
-  const auto limit = static_cast<std::size_t>(options_.whole_bytes_max);
+  const auto limit = static_cast<std::size_t>(options_.body_bytes_max);
   const auto too_large = [&](const std::string& size) {
     return std::runtime_error(input_name() + " has " + size + " bytes, but a message may have "
                               + std::to_string(limit)
@@ -93,7 +93,7 @@ void message_source::read_whole() {
 }
 
 std::optional<message> message_source::read(bool waits) {
-  if (options_.count > 0 && made_ == options_.count) return std::nullopt;
+  if (is_complete()) return std::nullopt;
   if (options_.is_whole) return made_ == 0 ? std::optional{make(std::move(buffer_))} : std::nullopt;
   if (generated_) {
     std::string body = "message " + std::to_string(made_);
@@ -110,20 +110,33 @@ std::optional<message> message_source::read(bool waits) {
 }
 
 std::optional<std::string> message_source::next_line(bool waits) {
-  for (;;) {
+  while (!is_complete()) {
     const auto newline = buffer_.find('\n', searched_);
     const bool has_newline = newline != std::string::npos;
     searched_ = has_newline ? newline + 1 : buffer_.size();
     if (!has_newline) {
+      if (const auto bytes = static_cast<std::int64_t>(searched_ - taken_);
+          dropped_ + bytes > options_.body_bytes_max) {
+        dropped_ += bytes;
+        taken_ = searched_;
+        if (!waits || (oversized_.is_stopped && oversized_.is_stopped())) return std::nullopt;
+      }
       if (!waits && !has_input(file_.get())) return std::nullopt;
       if (fill()) continue;
-      if (error_ != 0 || taken_ == buffer_.size()) break;
+      if (error_ != 0 || (taken_ == buffer_.size() && dropped_ == 0)) break;
     }
     ++lines_;
     const auto end = has_newline && !options_.keep_line_ends ? newline : searched_;
     const auto begin = std::exchange(taken_, searched_);
-    if (end > begin) return buffer_.substr(begin, end - begin);
-    ++skipped_;
+    const auto bytes = std::exchange(dropped_, 0) + static_cast<std::int64_t>(end - begin);
+    if (bytes == 0) {
+      ++skipped_;
+    } else if (bytes <= options_.body_bytes_max) {
+      return buffer_.substr(begin, end - begin);
+    } else {
+      ++made_; // the deduplication keys of later lines must not depend on the limit
+      if (oversized_.report) oversized_.report(lines_, bytes);
+    }
   }
   if (waits && error_ != 0 && error_ != EINTR) // which means that the user has stopped the command
     throw std::runtime_error(input_name() + " cannot be read after line " + std::to_string(lines_)

@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <regex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "messages/message.hpp"
@@ -26,7 +28,13 @@ struct source_options {
   std::vector<std::string> properties = {}; ///< NAME=VALUE
   std::string deduplication_key = {};       ///< of the first message; the next get KEY#2, KEY#3
   bool is_whole = false;                    ///< all of the input is one body
-  std::int64_t whole_bytes_max = 0;         ///< of that body
+  std::int64_t body_bytes_max = INT32_MAX;
+};
+
+/// For the lines above `body_bytes_max`, which are neither kept in memory nor returned.
+struct oversized_lines {
+  std::function<bool()> is_stopped = {}; ///< asked within such a line, which may be endless
+  std::function<void(std::int64_t line, std::int64_t bytes)> report = {};
 };
 
 /// Messages, one after the other: the lines of a file, a whole file, or generated ones.
@@ -36,6 +44,8 @@ public:
   /// property is malformed. A whole input is read at once, and also throws if it is empty or too
   /// large.
   explicit message_source(const source_options& options);
+
+  void watch_oversized(oversized_lines watcher) { oversized_ = std::move(watcher); }
 
   /// nullopt: that was all. Waits for input where the input waits.
   std::optional<message> next() { return read(true); }
@@ -57,15 +67,18 @@ private:
   std::string input_name() const;
   void read_whole();
   std::optional<std::string> next_line(bool waits);
+  bool is_complete() const { return options_.count > 0 && made_ == options_.count; }
   message make(std::string body);
   std::string tag_of(std::string_view body) const;
 
   source_options options_;
+  oversized_lines oversized_;
   bool generated_ = false;
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose}; ///< null: stdin
   std::string buffer_;
   std::size_t taken_ = 0;    ///< of `buffer_`
   std::size_t searched_ = 0; ///< no newline lies between `taken_` and this
+  std::int64_t dropped_ = 0; ///< bytes of the present line, if it is oversized
   bool has_ended_ = false;
   int error_ = 0; ///< of the last read
   std::vector<std::pair<std::string, std::regex>> rules_;

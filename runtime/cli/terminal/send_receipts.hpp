@@ -1,160 +1,52 @@
 #pragma once
 
-#include <algorithm>
 #include <array>
+#include <cstdint>
 #include <map>
 #include <mutex>
 #include <set>
 #include <span>
 #include <string>
 
-#include "runtime/cli/command.hpp"
-#include "runtime/cli/spoken_log.hpp"
 #include "runtime/cli/terminal/line_printer.hpp"
 #include "runtime/client/producer.hpp"
-#include "runtime/format/json_line.hpp"
-#include "runtime/format/printable.hpp"
-#include "runtime/format/table.hpp"
 
 namespace cafmq::program {
+
+/// Line numbers. Neighbours share one entry, in whichever order they are added.
+class line_ranges {
+public:
+  void add(std::int64_t first, std::int64_t last);
+  bool empty() const { return last_by_first_.empty(); }
+  /// "3, 7-9"
+  std::string text() const;
+
+private:
+  std::map<std::int64_t, std::int64_t> last_by_first_;
+};
 
 /// What became of the sends: receipts as they come, counts at the end. Used by several threads.
 class send_receipts {
 public:
   explicit send_receipts(bool as_json) : as_json_(as_json) {}
 
-  void stored(const send_result& result) {
-    count(result);
-    if (!as_json_) return;
-    const auto& queue = result.queue();
-    printer_.print(json_line{}
-                     .text("status", name_of(result.status()))
-                     .text("msgId", result.msg_id())
-                     .text("offsetMsgId", result.offset_msg_id())
-                     .text("topic", queue.topic.value)
-                     .text("brokerName", queue.broker.value)
-                     .number("queueId", queue.id.value)
-                     .number("queueOffset", result.queue_offset())
-                     .flag("repeat", result.is_repeat())
-                     .str());
-  }
+  void stored(const send_result& result);
+  void ended(const transaction_result& result);
+  void failed(const failure& why, std::span<const std::int64_t> lines);
 
-  void ended(const transaction_result& result) {
-    constexpr std::array names{"OPEN", "COMMITTED", "ROLLED_BACK"};
-    const auto how = static_cast<std::size_t>(result.state);
-    {
-      std::lock_guard lock{mutex_};
-      ++transactions_[how];
-      if (result.is_repeat) ++repeated_transactions_;
-      if (result.state != result.local_state && undecided_++ == 0)
-        say("the broker has not confirmed the decision about transaction " + result.msg_id);
-    }
-    if (as_json_)
-      printer_.print(json_line{}
-                       .text("status", names[how])
-                       .text("msgId", result.msg_id)
-                       .text("topic", result.queue.topic.value)
-                       .text("brokerName", result.queue.broker.value)
-                       .number("queueId", result.queue.id.value)
-                       .flag("repeat", result.is_repeat)
-                       .str());
-  }
-
-  void failed(const failure& why, std::span<const std::int64_t> lines) {
-    const auto messages = std::ssize(lines);
-    const bool may_be_stored = why.code == errc::outcome_unknown;
-    std::lock_guard lock{mutex_};
-    (may_be_stored ? unknown_ : failed_) += messages;
-    (may_be_stored ? unknown_lines_ : failed_lines_).emplace(lines.front(), lines.back());
-    if (as_json_)
-      printer_.print(json_line{}
-                       .text("status", may_be_stored ? "UNKNOWN" : "FAILED")
-                       .number("code", static_cast<std::int64_t>(why.code))
-                       .text("error", why.sentence)
-                       .number("messages", messages)
-                       .number("line", lines.front())
-                       .number("lastLine", lines.back())
-                       .str());
-    // One sentence a kind of failure: a broker that is away fails thousands of sends alike.
-    if (told_.insert(why.code).second)
-      say((may_be_stored ? "possibly stored: " : "not stored: ") + why.sentence);
-  }
-
-  std::int64_t failures() const {
-    std::lock_guard lock{mutex_};
-    return failed_ + unknown_ + undecided_;
-  }
-
+  std::int64_t failures() const;
   /// Names the lines that were not acknowledged.
-  void say_missing_lines() const {
-    const std::lock_guard lock{mutex_};
-    if (!failed_lines_.empty()) say("lines that were not stored: " + text_of(failed_lines_));
-    if (!unknown_lines_.empty()) say("lines that may be stored: " + text_of(unknown_lines_));
-  }
-
-  std::string summary(double seconds) const {
-    std::lock_guard lock{mutex_};
-    if (const auto all = transactions_[0] + transactions_[1] + transactions_[2]; all > 0)
-      return "transactions: committed " + grouped(transactions_[1]) + ", rolled back "
-             + grouped(transactions_[2]) + ", open " + grouped(transactions_[0]) + ", failed "
-             + grouped(failed_ + unknown_) + ", "
-             + grouped(static_cast<std::int64_t>(static_cast<double>(all) / seconds))
-             + " per second\n"
-             + (repeated_transactions_ > 0
-                  ? "repeats " + grouped(repeated_transactions_)
-                      + ": the topic had their keys, so their commits add no message\n"
-                  : "")
-             + (transactions_[0] > 0 ? "cafmq transaction list shows those that are open\n" : "");
-    std::string text = "stored " + grouped(stored_) + ", failed " + grouped(failed_);
-    if (unknown_ > 0) text += ", possibly stored " + grouped(unknown_);
-    if (repeats_ > 0) text += ", repeats " + grouped(repeats_);
-    const auto acknowledged = static_cast<double>(stored_ + repeats_);
-    text += ", " + grouped(static_cast<std::int64_t>(acknowledged / seconds)) + " per second\n";
-    if (repeats_ > 0)
-      text += (repeats_ == 1 ? "the repeat" : "the first repeat") + first_repeat_ + "\n";
-    text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
-    for (const auto& [queue, span] : queues_)
-      table.add({queue.broker.value, std::to_string(queue.id.value), grouped(span.count),
-                 grouped(span.first), grouped(span.last)});
-    return table.empty() ? text : text + table.render();
-  }
+  void say_missing_lines() const;
+  std::string summary(double seconds) const;
 
 private:
-  using line_ranges = std::map<std::int64_t, std::int64_t>; ///< the last line, by the first
-
-  static std::string text_of(const line_ranges& ranges) {
-    std::string text;
-    for (auto range = ranges.begin(); range != ranges.end();) {
-      auto [first, last] = std::pair<std::int64_t, std::int64_t>{*range++};
-      for (; range != ranges.end() && range->first == last + 1; ++range)
-        last = range->second;
-      text.append(text.empty() ? "" : ", ").append(std::to_string(first));
-      if (last > first) text.append("-").append(std::to_string(last));
-    }
-    return text;
-  }
-
   struct offset_span {
     offset_span(std::int64_t from, std::int64_t to, std::int64_t n)
         : first(from), last(to), count(n) {}
     std::int64_t first, last, count;
   };
 
-  void count(const send_result& result) {
-    std::lock_guard lock{mutex_};
-    const auto& queue = result.queue();
-    if (result.is_repeat()) {
-      if (repeats_++ == 0)
-        first_repeat_ = " was stored earlier as message " + printable_line(result.msg_id())
-                        + ", in queue " + queue.broker.value + "/" + std::to_string(queue.id.value);
-      return;
-    }
-    ++stored_;
-    auto& span = queues_.try_emplace(queue, result.queue_offset(), 0, 0).first->second;
-    span.first = std::min(span.first, result.queue_offset());
-    span.last = std::max(span.last, result.queue_offset());
-    ++span.count;
-  }
+  void count(const send_result& result);
 
   const bool as_json_;
   mutable std::mutex mutex_;
