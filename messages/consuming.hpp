@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,6 +79,9 @@ struct return_messages {
   std::int32_t failures = 1;    ///< how often each was delivered so far
   std::int32_t delay_level = 0; ///< 0: the wait grows with the failures; below 0: they come no more
   std::int32_t retries_max = -1; ///< then they are dead letters; below 0: as the group is set
+  /// For an operator's redelivery. A message is not stored if the log has the same redelivery from
+  /// this position on, and the receipt then lists it as a repeat.
+  std::optional<log_position> unless_since{};
 };
 CAFMQ_WIRE(return_messages)
 

@@ -54,6 +54,29 @@ struct skipped_range {
 };
 CAFMQ_WIRE(skipped_range)
 
+/// Messages that a group had consumed, or had failed with, when it was reset.
+struct finished_range {
+  queue_offset from;
+  queue_offset end;
+  bool is_certain = true; ///< false: any of them may have been unfinished
+
+  bool operator==(const finished_range&) const = default;
+};
+CAFMQ_WIRE(finished_range)
+
+/// A reset of a group in one queue.
+struct past_reset {
+  topic_name topic;
+  queue_id queue;
+  queue_offset to;
+  wall_time_ms at = 0;
+  /// Ascending. Only those that the reset has put ahead of the group again, or has skipped.
+  std::vector<finished_range> finished{};
+
+  bool operator==(const past_reset&) const = default;
+};
+CAFMQ_WIRE(past_reset)
+
 /// Dead letters that an operator has resent or discarded.
 struct settled_range {
   queue_id queue;
@@ -89,6 +112,10 @@ struct observed_consumers {
   /// When the group's retry or dead-letter topic was deleted last; 0: never. The messages that had
   /// failed would otherwise seem consumed.
   wall_time_ms failures_deleted_at = 0;
+  std::vector<past_reset> resets{}; ///< the newest ones, in their order
+  // The times of the newest entries that `skipped` and `resets` have dropped; 0: none.
+  wall_time_ms skips_forgotten_until = 0;
+  wall_time_ms resets_forgotten_until = 0;
 
   bool operator==(const observed_consumers&) const = default;
 };

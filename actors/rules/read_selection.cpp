@@ -1,7 +1,6 @@
 #include "actors/rules/read_selection.hpp"
 
-#include <algorithm>
-
+#include "actors/rules/reset_history.hpp"
 #include "actors/rules/subscription_expression.hpp"
 
 namespace cafmq {
@@ -9,14 +8,6 @@ namespace cafmq {
 const std::vector<subscription>& subscriptions_in_force(const group_summary& group,
                                                         const group_settings& settings) {
   return group.members > 0 ? group.subscriptions : settings.observed.filters;
-}
-
-bool was_skipped(const group_settings& settings, const stored_place& message) {
-  const auto& at = message.position;
-  return std::ranges::any_of(settings.observed.skipped, [&](const skipped_range& one) {
-    return one.topic == at.queue.topic && one.queue == at.queue.id && one.from <= at.offset
-           && at.offset < one.end && message.stored <= one.at;
-  });
 }
 
 exclusion exclusion_of(const group_summary& group, const stored_place& message,
@@ -38,7 +29,8 @@ exclusion exclusion_of(const group_summary& group, const stored_place& message,
   if ((!lane || *owner == group.group) && family.was_in_handover(*owner, message.position))
     return exclusion::unknown_lane;
   if (*owner != group.group) return exclusion::other_lane;
-  return was_skipped(settings, message) ? exclusion::skipped : exclusion::none;
+  const auto passes = passes_of(settings.observed, message.position, message.stored);
+  return passes.is_skipped && !passes.finished_in ? exclusion::skipped : exclusion::none;
 }
 
 std::optional<group_name> closed_lane_of(const group_name& parent, const group_settings& settings,
@@ -49,18 +41,6 @@ std::optional<group_name> closed_lane_of(const group_name& parent, const group_s
       || family.hands_over(*owner, message.position.queue.topic))
     return std::nullopt;
   return *owner;
-}
-
-void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more) {
-  constexpr std::ptrdiff_t ranges_max = 256; // they are written with each change of the group
-  for (const auto& added : more) {
-    for (auto& one : ranges)
-      if (one.topic == added.topic && one.queue == added.queue)
-        one.end = std::min(one.end, added.end);
-    ranges.push_back(added);
-    std::erase_if(ranges, [](const skipped_range& one) { return one.from >= one.end; });
-    if (std::ssize(ranges) > ranges_max) ranges.erase(ranges.begin());
-  }
 }
 
 } // namespace cafmq

@@ -25,11 +25,8 @@ enum class exclusion : std::uint8_t {
   filtered,
   other_lane,
   unknown_lane, ///< its period is forgotten, or a handover may have passed over it
-  skipped,
+  skipped,      ///< by a start or a reset, and no earlier pass is known to have finished it
 };
-
-/// The group has begun behind the message, or was reset past it.
-bool was_skipped(const group_settings& settings, const stored_place& message);
 
 /// `settings_of` gives those of the group and of its parent. `was_handed_over` is asked for a
 /// message of a lane, with the name of the parent.
@@ -41,8 +38,5 @@ exclusion exclusion_of(const group_summary& group, const stored_place& message,
 /// lane keeps no offsets.
 std::optional<group_name> closed_lane_of(const group_name& parent, const group_settings& settings,
                                          const stored_place& message);
-
-/// The group has gone on at the end of each new range. An empty one is a reset to earlier messages.
-void add_skipped(std::vector<skipped_range>& ranges, const std::vector<skipped_range>& more);
 
 } // namespace cafmq

@@ -41,8 +41,8 @@ bool is_same_write(const record_view& stored, const record_view& sent) {
   };
   if (planted(bug::store_repeated_send)) return false;
   if (planted(bug::deduplicate_by_id)) return agree(property::unique_key);
-  if (!find_property(sent.properties, moved_from_property).empty() && !agree(moved_from_property))
-    return false;
+  for (const std::string_view source : {moved_from_property, resent_from_property})
+    if (!find_property(sent.properties, source).empty() && !agree(source)) return false;
   if (const auto one = release_origin(stored.properties), other = release_origin(sent.properties);
       !one.empty() && !other.empty() && one != other)
     return false;

@@ -26,6 +26,8 @@ CAFMQ_WIRE(dead_letter_queue)
 
 struct dead_letter_queues {
   std::vector<dead_letter_queue> queues; ///< none: the group has no dead-letter topic here
+  /// Later requests see all records before it. For `return_messages::unless_since`.
+  log_position log_end{};
 };
 CAFMQ_WIRE(dead_letter_queues)
 

@@ -111,6 +111,8 @@ std::string_view release_origin(std::string_view properties);
 /// Names the record that a drain has moved. A message can come to a broker more than once, and
 /// only the same move counts as a repetition.
 inline constexpr std::string_view moved_from_property = "DRAIN_SOURCE";
+/// Names the record that an operator's copy was made from, while the copy is scheduled.
+inline constexpr std::string_view resent_from_property = "CAFMQ_RESENT_FROM";
 
 /// A retry or dead letter, as a draft for another broker.
 std::vector<std::uint8_t> as_moved(const record_view& record);

@@ -70,6 +70,25 @@ public:
     return result;
   }
 
+  past_reset reset_in(json data) {
+    past_reset result;
+    take(data, "topic", result.topic.value);
+    take(data, "queue", result.queue.value);
+    take(data, "to", result.to.value);
+    take(data, "at", result.at);
+    for (const auto& one : take(data, "finished", json::value_t::array)) {
+      if (!one.is_array() || one.size() != 3) {
+        fail("a finished range of a reset", "a list of three values");
+        break;
+      }
+      auto& range = result.finished.emplace_back();
+      read(one[0], "the start of a range", range.from.value);
+      read(one[1], "the end of a range", range.end.value);
+      read(one[2], "the last value of a range", range.is_certain);
+    }
+    return result;
+  }
+
   retry_policy policy_in(json data) {
     retry_policy result;
     std::string type = "CUSTOMIZED";
@@ -188,6 +207,10 @@ std::string take_group_settings(nlohmann::json& entry, group_settings& settings)
     reader.take(one, "end", range.end.value);
     reader.take(one, "at", range.at);
   }
+  for (const auto& one : reader.take(entry, "resets", type::array))
+    settings.observed.resets.push_back(reader.reset_in(one));
+  reader.take(entry, "skipsForgottenUntil", settings.observed.skips_forgotten_until);
+  reader.take(entry, "resetsForgottenUntil", settings.observed.resets_forgotten_until);
   settings.observed.dead_letters =
     reader.dead_letters_in(reader.take(entry, "settledDeadLetters", type::object));
   reader.take(entry, "failuresDeletedAt", settings.observed.failures_deleted_at);
@@ -238,6 +261,19 @@ void put_request_modes(nlohmann::json& entry, const group_settings& settings) {
                                 {"from", one.from.value},
                                 {"end", one.end.value},
                                 {"at", one.at}});
+  for (const auto& one : settings.observed.resets) {
+    auto& into = entry["resets"].emplace_back(nlohmann::json{{"topic", one.topic.value},
+                                                             {"queue", one.queue.value},
+                                                             {"to", one.to.value},
+                                                             {"at", one.at}});
+    for (const auto& range : one.finished)
+      into["finished"].push_back(
+        nlohmann::json::array({range.from.value, range.end.value, range.is_certain}));
+  }
+  if (const auto at = settings.observed.skips_forgotten_until; at != 0)
+    entry["skipsForgottenUntil"] = at;
+  if (const auto at = settings.observed.resets_forgotten_until; at != 0)
+    entry["resetsForgottenUntil"] = at;
   if (const auto& settled = settings.observed.dead_letters; settled != settled_dead_letters{}) {
     auto& into = entry["settledDeadLetters"];
     into["storedUntil"] = settled.stored_until;

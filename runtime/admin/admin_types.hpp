@@ -283,7 +283,7 @@ enum class message_state : std::uint8_t {
   waits, ///< no consumer has got it yet
   consumed,
   comes_again, ///< it has failed, and is retried
-  given_up,    ///< it is a dead letter that waits for an operator
+  given_up,    ///< it is a dead letter that waits, and has not been consumed since
   filtered,    ///< the group's subscription excludes it
   other_lane,  ///< the group's parent, or one of its lanes, has it
   passed,      ///< the group has passed it; whether a lane or its parent got it is unknown
@@ -299,6 +299,7 @@ struct message_mark {
   wall_time_ms due = 0; ///< of its next delivery; 0: none is planned
   std::string detail{}; ///< such as why it is unknown
   bool is_discarded = false;
+  bool has_dead_letter = false; ///< that waits, whatever has happened since
 };
 
 /// What a client has written down (`enableTrace`).

@@ -69,8 +69,9 @@ void dead_letter_index::add_gaps(std::vector<list_gap>& gaps) const {
 dead_letter_index index_dead_letters(const cluster_questions& cluster, const group_name& group) {
   dead_letter_index index{group};
   index.unreachable = cluster.ask_each_master([&](const broker_info& broker) {
-    for (auto& one :
-         cluster.ask_broker<dead_letter_queues>(broker, get_dead_letters{group}).queues) {
+    auto known = cluster.ask_broker<dead_letter_queues>(broker, get_dead_letters{group});
+    index.log_ends[broker.name] = known.log_end;
+    for (auto& one : known.queues) {
       const message_queue name{dead_letter_topic_of(group), broker.name, one.queue};
       index.queues.emplace(name, std::move(one));
     }
@@ -125,7 +126,7 @@ std::int64_t resend_dead_letters(const cluster_questions& cluster, const group_n
   const auto chosen = choose_dead_letters(cluster, index, {.count_max = count_max}, false);
   redelivery_counts counts;
   for (const auto& [queue, ranges] : chosen.ranges)
-    redeliver(cluster, group, queue, ranges, counts);
+    redeliver(cluster, group, chosen, queue, counts);
   refuse_gaps(chosen.gaps);
   return counts.sent;
 }

@@ -16,6 +16,7 @@ struct dead_letter_index {
   group_name group;
   std::map<message_queue, dead_letter_queue> queues{};
   std::vector<unreachable_broker> unreachable{};
+  std::map<broker_name, log_position> log_ends{}; ///< as `dead_letter_queues::log_end`
 
   dead_letter_state state_of(const received_message& message) const;
   dead_letter_count count() const;

@@ -40,6 +40,10 @@ stored_place stored_place_of(const received_message& message) {
           property_block_of(message)};
 }
 
+pass_history passes_in(const group_settings& settings, const received_message& message) {
+  return passes_of(settings.observed, stored_place_of(message).position, message.store_timestamp());
+}
+
 get_message_progress progress_request(const group_name& group, const received_message& message) {
   get_message_progress request{group, stored_place_of(message).position};
   for (const std::string_view name : {property::sharding_key, lite_topic_property})
@@ -168,7 +172,7 @@ private:
       auto& added = found_.emplace_back(facts_of_copy(copy_facts::place::retry_topic, one));
       added.progress =
         cluster_.ask_broker<message_progress>(broker_, progress_request(group_, one));
-      added.is_skipped = was_skipped(settings, stored_place_of(one));
+      added.passes = passes_in(settings, one);
     }
     return true;
   }
@@ -261,7 +265,9 @@ struct message_readers {
           return one.where == copy_facts::place::retry_topic && !one.is_resent;
         });
     };
-    facts.is_lane = lane_in(settings_of(group.group)).has_value();
+    const auto own = settings_of(group.group);
+    facts.is_lane = lane_in(own).has_value();
+    facts.passes = passes_in(own, message);
     facts.excluded = exclusion_of(group, stored_place_of(message), settings_of, was_handed_over);
   }
 

@@ -159,9 +159,8 @@ private:
 /// Counts the messages whose dead letters wait.
 class dead_letter_tally {
 public:
-  dead_letter_tally(const cluster_questions& cluster, const group_name& group)
-      : cluster_(cluster), index_(index_dead_letters(cluster, group)),
-        has_any_(index_.count().waiting > 0) {}
+  dead_letter_tally(const cluster_questions& cluster, const dead_letter_index& index)
+      : cluster_(cluster), index_(index), has_any_(index_.count().waiting > 0) {}
 
   void add(const received_message& message) {
     if (!has_any_ || !count_) return;
@@ -186,7 +185,7 @@ public:
 
 private:
   const cluster_questions& cluster_;
-  dead_letter_index index_;
+  const dead_letter_index& index_;
   bool has_any_;
   std::optional<std::int64_t> count_ = 0;
 };
@@ -195,8 +194,8 @@ private:
 class queue_redelivery {
 public:
   queue_redelivery(const cluster_questions& cluster, const group_name& group,
-                   const message_queue& queue, redelivery_counts& counts)
-      : cluster_(cluster), group_(group), queue_(queue), counts_(counts),
+                   const message_queue& queue, log_position seen_until, redelivery_counts& counts)
+      : cluster_(cluster), group_(group), queue_(queue), seen_until_(seen_until), counts_(counts),
         broker_(cluster.masters({.broker = queue.broker.value}).front()) {}
 
   void run(const std::vector<settled_range>& ranges) {
@@ -233,10 +232,16 @@ private:
       for_each_record(found.records.span(), [&](const record_view& record) {
         const auto* const start = std::exchange(next, next + record.size);
         if (record.offset >= range.end) return;
-        cluster_.ask_broker<send_receipt>(
-          broker_, return_messages{group_, byte_block{{start, next}}, 0, shortest_delay, -1});
+        // Another resend may have stored its copy, and not yet have recorded that.
+        const auto since = is_dead_letter_topic(queue_.topic) ? record.position : seen_until_;
+        const auto receipt = cluster_.ask_broker<send_receipt>(
+          broker_,
+          return_messages{group_, byte_block{{start, next}}, 0, shortest_delay, -1, since});
+        const bool is_repeat =
+          !receipt.messages.empty() && receipt.messages.front().repeat != repeat_kind::none;
+        ++(is_repeat ? counts_.repeats : counts_.sent);
         append_offset(sent_, queue_.id, record.offset, false);
-        if (++counts_.sent % step == 0) record_sent();
+        if ((counts_.sent + counts_.repeats) % step == 0) record_sent();
       });
     }
   }
@@ -253,6 +258,7 @@ private:
   const cluster_questions& cluster_;
   const group_name& group_;
   const message_queue& queue_;
+  log_position seen_until_;
   redelivery_counts& counts_;
   broker_info broker_;
   std::vector<settled_range> sent_; ///< and not recorded yet
@@ -332,9 +338,11 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
   chosen_messages chosen;
   superseded_check is_superseded{cluster};
   const auto masters = cluster.find_masters().there;
+  const auto index = index_dead_letters(cluster, group); // before the search for redeliveries
+  chosen.seen_until = index.log_ends;
   const auto retried = ids_of_retries(cluster, group, masters);
   pop_retry_check is_popped_again{cluster, masters, group};
-  dead_letter_tally dead{cluster, group};
+  dead_letter_tally dead{cluster, index};
   const auto take = [&](const listed_message& one) {
     if (is_popped_again(one.message)
         || ((!retried || retried->contains(one.message.msg_id()))
@@ -360,9 +368,15 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
 }
 
 void redeliver(const cluster_questions& cluster, const group_name& group,
-               const message_queue& queue, const std::vector<settled_range>& ranges,
+               const chosen_messages& chosen, const message_queue& queue,
                redelivery_counts& counts) {
-  queue_redelivery{cluster, group, queue, counts}.run(ranges);
+  const auto seen = chosen.seen_until.find(queue.broker);
+  if (seen == chosen.seen_until.end() && !is_dead_letter_topic(queue.topic))
+    refuse(errc::system_busy, "broker " + queue.broker.value
+                                + " did not respond when the messages were chosen; try again");
+  queue_redelivery{cluster, group, queue,
+                   seen == chosen.seen_until.end() ? log_position{} : seen->second, counts}
+    .run(chosen.ranges.at(queue));
 }
 
 } // namespace cafmq::administration

@@ -32,6 +32,8 @@ struct chosen_messages {
   std::vector<list_gap> gaps{};
   /// Of a topic's messages: those whose dead letters wait. nullopt: they cannot be read.
   std::optional<std::int64_t> dead_letters = 0;
+  /// Of a topic's messages: the choice has seen all redeliveries before these log positions.
+  std::map<broker_name, log_position> seen_until{};
 };
 
 /// The number of messages that are marked so.
@@ -54,11 +56,14 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
 struct redelivery_counts {
   std::int64_t sent = 0;
   std::int64_t discarded = 0;
+  std::int64_t repeats = 0; ///< not sent, because another request has done it first
 };
-/// Sends the messages to the group's retry topic, as if they had never failed. Dead letters are
-/// recorded as resent or discarded in steps of a hundred. `counts` is also valid after a refusal.
+/// Sends the chosen messages of one queue to the group's retry topic, as if they had never failed.
+/// The broker stores a dead letter once, and another message unless it was redelivered since the
+/// choice. Dead letters are recorded as resent or discarded in steps of a hundred. `counts` is also
+/// valid after a refusal.
 void redeliver(const cluster_questions& cluster, const group_name& group,
-               const message_queue& queue, const std::vector<settled_range>& ranges,
+               const chosen_messages& chosen, const message_queue& queue,
                redelivery_counts& counts);
 
 } // namespace cafmq::administration

@@ -117,8 +117,8 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
       const auto meter = counters->topics.find(queue.topic);
       return meter ? meter->first_read(group, queue.id) : std::nullopt;
     };
-    const auto note_skipped = [host_of, group = stored.group](std::vector<skipped_range> ranges) {
-      caf::anon_send(host_of, group_skipped{group, std::move(ranges)});
+    const auto note_jumps = [host_of, group = stored.group](std::vector<offset_jump> jumps) {
+      caf::anon_send(host_of, group_jumped{group, std::move(jumps)});
     };
     auto group_actor = spawn_consumer_group(
       in, consumer_group_settings_of(config),
@@ -141,7 +141,7 @@ auto group_maker(const broker_config& config, const std::shared_ptr<const store_
          return view->search(queue, earliest_local_time, time_boundary::lower);
        },
        first_read,
-       note_skipped,
+       note_jumps,
        {counters, &counters->finished},
        start_finder(stored.group, view, counters),
        counters->skipped});
@@ -281,11 +281,12 @@ void add_surroundings(const broker_ports& from, broker_parts& to) {
 }
 
 void add_stored_queues(const std::shared_ptr<const store_view>& view, broker_parts& to) {
-  to.has_messages = [view] { return view->has_messages(); };
+  to.log.has_messages = [view] { return view->has_messages(); };
   to.tier_grant = [view] { return delete_grant_text(view->tier().catalog()->lineages); };
   to.stored_end = [view](const local_queue& queue) { return view->max(queue); };
+  to.log.readable_end = [view] { return view->confirmed_end(); };
   to.stored_queue_count = [view](const topic_name& topic) { return view->queue_count(topic); };
-  to.hides_messages = [view] {
+  to.log.hides_messages = [view] {
     return std::ranges::any_of(view->queues(), [&](const local_queue& queue) {
       return queue.topic.value != metadata_topic && view->shown_max(queue) < view->max(queue);
     });

@@ -12,6 +12,7 @@
 #include "actors/broker/shared/log_past.hpp"
 #include "actors/broker/shared/read_budget.hpp"
 #include "actors/broker/shared/skipped_time.hpp"
+#include "actors/rules/reset_history.hpp"
 #include "actors/support/ports.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/queue_bounds.hpp"
@@ -47,8 +48,8 @@ struct consumer_group_parts {
   std::function<queue_offset(const local_queue&)> first_local{};
   /// As `topic_meter::first_read`; null: nobody knows.
   std::function<std::optional<queue_offset>(const local_queue&)> first_read{};
-  /// Stores them with the group's settings; null: they are not kept.
-  std::function<void(std::vector<skipped_range>)> note_skipped{};
+  /// Stores starts and resets with the group's settings; null: they are not kept.
+  std::function<void(std::vector<offset_jump>)> note_jumps{};
   std::shared_ptr<finished_pops> finished{}; ///< null: pulls repeat what was popped
   /// The first message since `start_time`, if the group has one; null: it has none.
   std::function<std::optional<queue_offset>(const local_queue&, consume_from)> at_start{};

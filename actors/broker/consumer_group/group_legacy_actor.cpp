@@ -28,8 +28,8 @@ void tell_owners(pointer self) {
 
 void tell_offsets(pointer self) {
   auto& state = self->state;
-  if (auto skipped = state.machine.take_skipped(); !skipped.empty() && state.parts.note_skipped)
-    state.parts.note_skipped(std::move(skipped));
+  if (auto jumps = state.machine.take_jumps(); !jumps.empty() && state.parts.note_jumps)
+    state.parts.note_jumps(std::move(jumps));
   auto changed = state.machine.take_changed_offsets();
   if (check_may_grant(state)) // after a restart, a refused start would count as granted
     std::erase_if(changed,

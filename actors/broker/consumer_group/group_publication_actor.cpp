@@ -227,4 +227,17 @@ queue_offset first_retained_in(pointer self, const local_queue& queue) {
   return pops_left_in(self, queue).value_or(unfinished_pops{}).first_retained;
 }
 
+std::vector<finished_range> finished_pops_in(popped_state& pops, const consumer_group_parts& parts,
+                                             const queue_position& stored,
+                                             popped_queue::time_point now) {
+  const auto open = pops.queues.find(stored.queue);
+  const auto committed =
+    open == pops.queues.end() ? stored.offset : open->second.content().committed();
+  const auto saved = pop_progress_in(pops, parts, stored.queue, now);
+  const auto& early = finished_early_in(pops, stored.queue);
+  const auto left = unfinished_pops_in(saved, committed, early, parts.clock());
+  return left ? finished_ranges_in(*left, saved, stored.offset, early)
+              : std::vector<finished_range>{};
+}
+
 } // namespace cafmq::consumers

@@ -26,4 +26,9 @@ std::shared_ptr<const published_group> publication_of(pointer self);
 /// As `published_queue::first_retained`.
 queue_offset first_retained_in(pointer self, const local_queue& queue);
 
+/// What pops have finished in a queue from its stored offset on.
+std::vector<finished_range> finished_pops_in(popped_state& pops, const consumer_group_parts& parts,
+                                             const queue_position& stored,
+                                             popped_queue::time_point now);
+
 } // namespace cafmq::consumers

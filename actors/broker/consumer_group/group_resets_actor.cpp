@@ -6,6 +6,7 @@
 
 #include "actors/broker/consumer_group/group_log_actor.hpp"
 #include "actors/broker/consumer_group/group_pops_actor.hpp"
+#include "actors/broker/consumer_group/group_publication_actor.hpp"
 #include "actors/broker/consumer_group/group_views_actor.hpp"
 #include "actors/rules/lite_rules.hpp"
 
@@ -53,16 +54,21 @@ caf::result<offsets_committed> reset(pointer self, const reset_offsets& request)
   std::set<local_queue> forward_only;
   for (const auto& one : request.conditions)
     if (one.max) forward_only.insert(one.queue);
+  progress_machine::finished_by_queue popped;
   for (const auto& position : request.positions) {
     const auto is_here = [&](const auto& one) {
       return stored_queue_of(one.queue) == position.queue;
     };
-    if (state.pops.queues.contains(position.queue)
-        || std::ranges::any_of(state.parts.popped, is_here))
-      end_popping(self, position.queue);
+    if (!state.pops.queues.contains(position.queue)
+        && std::ranges::none_of(state.parts.popped, is_here))
+      continue;
+    popped[position.queue] =
+      finished_pops_in(state.pops, state.parts, state.machine.offsets().position_of(position.queue),
+                       self->clock().now());
+    end_popping(self, position.queue);
   }
   auto promise = self->make_response_promise<offsets_committed>();
-  const auto ticket = state.machine.reset(request.positions, forward_only);
+  const auto ticket = state.machine.reset(request.positions, forward_only, std::move(popped));
   if (ticket) state.waiters.for_reset.emplace(*ticket, responder_for(promise));
   apply_effects(self);
   if (!ticket) promise.deliver(offsets_committed{});

@@ -19,6 +19,7 @@
 #include "actors/broker/consumer_group/ownership_table.hpp"
 #include "actors/broker/consumer_group/queue_facts.hpp"
 #include "actors/broker/consumer_group/reset_table.hpp"
+#include "actors/rules/reset_history.hpp"
 #include "messages/controlling.hpp"
 
 namespace cafmq {
@@ -59,6 +60,7 @@ public:
   using time_point = std::chrono::steady_clock::time_point;
   using process = group_membership::process;
   using connection = reset_table::connection;
+  using finished_by_queue = std::map<local_queue, std::vector<finished_range>>;
   using grant_number = std::uint64_t;
 
   progress_machine() = default;
@@ -104,7 +106,7 @@ public:
 
   // -- the log (progress_machine.cpp) ------------------------------------------------------------
   std::vector<queue_position> take_changed_offsets() { return offsets_.take_changes(); }
-  std::vector<skipped_range> take_skipped() { return std::exchange(skipped_, {}); }
+  std::vector<offset_jump> take_jumps() { return std::exchange(jumps_, {}); }
   /// All owners and `reset_table::marks`, if they have changed.
   std::optional<save_owners> take_changed_owners(time_point now);
   grant_number last_grant() const { return last_grant_; }
@@ -160,8 +162,10 @@ public:
   caf::error check_reset() const;
   /// Asks the queues back. The ticket appears in `finished_resets` when all have been moved.
   /// nullopt: there is nothing to store, as for broadcasting members. Pre: `check_reset` passes.
+  /// `popped`: what pops have finished from the stored offsets on.
   std::optional<reset_table::ticket> reset(const std::vector<queue_position>& targets,
-                                           const std::set<local_queue>& forward_only = {});
+                                           const std::set<local_queue>& forward_only = {},
+                                           finished_by_queue popped = {});
 
   /// The topic was deleted, or is removed from the group. False: it had no offsets.
   bool forget(const topic_name& topic, time_point now);
@@ -185,7 +189,7 @@ private:
   bool commit_all(const group_member& who, const std::vector<queue_position>& positions);
   offset_table::outcome set_offset(const queue_position& position, progress_effects::cause why);
   void note_start(const local_queue& queue, queue_offset start);
-  void note_skipped(const local_queue& queue, queue_offset from, queue_offset end);
+  void note_jump(offset_jump jump);
   void move_choosing_members(const std::vector<queue_position>& positions);
   void apply_resets();
 
@@ -213,7 +217,8 @@ private:
 
   save_owners saved_owners_;        ///< sorted by queue
   bool has_dropped_owners_ = false; ///< since they were saved
-  std::vector<skipped_range> skipped_;
+  std::vector<offset_jump> jumps_;
+  finished_by_queue popped_before_reset_;
   std::map<local_queue, grant_number> new_locks_;  ///< not confirmed yet
   std::map<local_queue, grant_number> new_starts_; ///< likewise
   /// Locks of choosing members that were told that they do not have them.

@@ -186,12 +186,11 @@ void progress_machine::start_at(const queue_position& start) {
 void progress_machine::note_start(const local_queue& queue, queue_offset start) {
   if (start.value <= 0) return;
   new_starts_.insert_or_assign(queue, ++last_grant_);
-  if (start > facts_.bounds(queue).min) note_skipped(queue, {}, start);
+  if (start > facts_.bounds(queue).min) note_jump({queue, {}, start, facts_.clock()});
 }
 
-void progress_machine::note_skipped(const local_queue& queue, queue_offset from, queue_offset end) {
-  if (!queue.topic.value.starts_with(light_prefix))
-    skipped_.push_back({queue.topic, queue.id, from, end, facts_.clock()});
+void progress_machine::note_jump(offset_jump jump) {
+  if (!jump.queue.topic.value.starts_with(light_prefix)) jumps_.push_back(std::move(jump));
 }
 
 // -- resets ---------------------------------------------------------------------------------------
@@ -217,13 +216,14 @@ caf::error progress_machine::check_reset() const {
 
 std::optional<reset_table::ticket>
 progress_machine::reset(const std::vector<queue_position>& targets,
-                        const std::set<local_queue>& forward_only) {
+                        const std::set<local_queue>& forward_only, finished_by_queue popped) {
   assert(!check_reset());
   if (targets.empty()) return std::nullopt;
   if (membership_.model() == message_model::broadcasting) {
     move_choosing_members(targets);
     return std::nullopt;
   }
+  popped_before_reset_.merge(popped);
   const auto ticket = resets_.request(targets, forward_only);
   after_owner_change({});
   effects_.needs_rebalance = true;
@@ -251,7 +251,11 @@ void progress_machine::apply_resets() {
   }
   for (const auto& one : moved) {
     const auto before = offsets_.find(one.queue);
-    note_skipped(one.queue, std::max(before.offset, queue_offset{0}), one.offset);
+    offset_jump jump{one.queue, std::max(before.offset, queue_offset{0}), one.offset,
+                     facts_.clock(), true};
+    if (auto popped = popped_before_reset_.extract(one.queue))
+      jump.popped = std::move(popped.mapped());
+    note_jump(std::move(jump));
     if (!planted(bug::ignore_reset))
       set_offset({one.queue, one.offset, {before.history.topic_created, 0}},
                  progress_effects::cause::reset);
@@ -285,6 +289,7 @@ bool progress_machine::forget(const topic_name& topic, time_point now) {
     std::erase_if(saved_owners_.owners, is_void) + std::erase_if(saved_owners_.resets, is_in_topic)
     > 0;
   std::erase_if(new_starts_, [&](const auto& one) { return one.first.topic == topic; });
+  std::erase_if(popped_before_reset_, [&](const auto& one) { return one.first.topic == topic; });
   std::erase_if(last_committers_, [&](const auto& one) { return one.first.topic == topic; });
   return offsets_.forget(topic);
 }

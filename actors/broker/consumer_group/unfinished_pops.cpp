@@ -101,4 +101,38 @@ std::shared_ptr<const finished_pops::entry> finished_behind(const pop_progress& 
     finished_pops::entry{committed, end, std::move(is_unfinished)});
 }
 
+std::vector<finished_range> finished_ranges_in(const unfinished_pops& left,
+                                               const std::vector<pop_progress>& saved,
+                                               queue_offset stored,
+                                               const std::set<queue_offset>& finished_early) {
+  std::set<queue_offset> open;
+  for (const auto& progress : saved)
+    for (const auto* some : {&progress.open, &progress.ahead.open})
+      for (const auto& one : *some)
+        open.insert(one.offset);
+  std::vector<finished_range> ranges;
+  const auto add = [&](queue_offset from, queue_offset end, bool is_certain) {
+    if (from >= end) return;
+    if (!ranges.empty() && ranges.back().end == from && ranges.back().is_certain == is_certain)
+      ranges.back().end = end;
+    else
+      ranges.push_back({from, end, is_certain});
+  };
+  // From here on it depends on a message's group or lite topic, which only its record has.
+  const auto passed = left.was_passed ? left.passed.from : left.next;
+  const auto add_between_open = [&](queue_offset from, queue_offset end) {
+    add(from, std::min(end, passed), true);
+    add(std::max(from, passed), end, false);
+  };
+  auto next = std::max(stored, queue_offset{0});
+  for (const auto offset : open) {
+    add_between_open(next, std::min(offset, left.next));
+    next = std::max(next, offset + 1);
+  }
+  add_between_open(next, left.next);
+  for (const auto offset : finished_early)
+    if (offset >= std::max(next, left.next)) add(offset, offset + 1, true);
+  return ranges;
+}
+
 } // namespace cafmq

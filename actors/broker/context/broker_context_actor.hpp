@@ -70,6 +70,8 @@ public:
   virtual const group_map& groups() const = 0;
   /// With the messages that wait for replicas.
   virtual queue_offset stored_end(const local_queue& queue) const = 0;
+  /// Readers see all records before it.
+  virtual log_position readable_log_end() const = 0;
   /// With removed queues, which keep their messages and can return.
   virtual std::int32_t stored_queue_count(const topic_name& topic) const = 0;
   /// Starts the group's actor if there is none.

@@ -31,6 +31,16 @@ class actor_system;
 
 namespace cafmq {
 
+/// What a broker asks of its whole log.
+struct log_facts {
+  /// Readers see all records before it. Null: the start of the log.
+  std::function<log_position()> readable_end{};
+  /// Whether any message waits for replicas before consumers see it. Null: none does.
+  std::function<bool()> hides_messages{};
+  /// Whether the log has held anything but metadata. Null: unknown.
+  std::function<bool()> has_messages{};
+};
+
 /// What a broker is built from. Its owner makes the parts, opens the store and reads config/*.json
 /// first.
 struct broker_parts {
@@ -68,11 +78,7 @@ struct broker_parts {
   /// The tieredStoreDeleteGrant for this store and its predecessors. Null or empty: it has no tier.
   std::function<std::string()> tier_grant{};
 
-  /// Whether any message waits for replicas before consumers see it. Null: none does.
-  std::function<bool()> hides_messages;
-
-  /// Whether the log has held anything but metadata. Null: unknown.
-  std::function<bool()> has_messages;
+  log_facts log{};
 
   // From config/*.json.
   store_identity identity;

@@ -186,7 +186,7 @@ caf::result<broker_status> status(pointer self, const get_broker_status& query) 
   auto promise = self->make_response_promise<broker_status>();
   auto complete = [=](const store_status& store) mutable {
     result.store = store;
-    const auto& hides = self->state.parts.hides_messages;
+    const auto& hides = self->state.parts.log.hides_messages;
     result.store.hides_messages = !self->state.config.drain_to.empty() && hides && hides();
     if (auto refused = self->state.registration->refusal(); !refused.empty()) {
       result.store.accepts_messages = false;

@@ -35,6 +35,10 @@ public:
     const auto& of_store = self_->state.parts.stored_end;
     return of_store ? of_store(queue) : queue_offset{};
   }
+  log_position readable_log_end() const override {
+    const auto& of_store = self_->state.parts.log.readable_end;
+    return of_store ? of_store() : log_position{};
+  }
   std::int32_t stored_queue_count(const topic_name& topic) const override {
     const auto& of_store = self_->state.parts.stored_queue_count;
     return of_store ? of_store(topic) : 0;
@@ -124,7 +128,7 @@ registration_ports ports_for_registration(pointer self) {
     broker->topics->adopt(topics, is_last);
   };
   ports.stop = [=](caf::error why) { stop(self, std::move(why)); };
-  ports.has_messages = broker->parts.has_messages;
+  ports.has_messages = broker->parts.log.has_messages;
   ports.connector = broker->parts.connector;
   ports.address = broker->parts.address;
   ports.store_id = broker->parts.identity.id;

@@ -154,8 +154,8 @@ void begin_groups(pointer self, const change_duty& wanted) {
   };
   // The first master of a new log has nothing to lack.
   if (const auto& parts = self->state.parts;
-      wanted.may_lack_confirmed && parts.has_messages
-      && (wanted.is_forced || !self->state.log_id.empty() || parts.has_messages()))
+      wanted.may_lack_confirmed && parts.log.has_messages
+      && (wanted.is_forced || !self->state.log_id.empty() || parts.log.has_messages()))
     self->send(self->state.parts.metadata_store, expect_lossy_cut{});
   tell_role(self, wanted.duty, [=](metadata_role_changed& known) {
     self->state.shared_settings = std::move(known.settings);

@@ -37,15 +37,20 @@ retry_plan plan_retry(const local_return& returned, const group_settings& settin
       delay && returned.delay_level == 0 && returned.failures > 0)
     return {retry_topic_of(returned.group), settings.retry_queues, 0,
             now + std::max<std::int64_t>(std::min(*delay, longest).count(), 1)};
-  return {retry_topic_of(returned.group), settings.retry_queues,
-          returned.delay_level > 0 ? returned.delay_level
-                                   : levels_before_first + std::max(returned.failures, 1)};
+  retry_plan plan{retry_topic_of(returned.group), settings.retry_queues,
+                  returned.delay_level > 0 ? returned.delay_level
+                                           : levels_before_first + std::max(returned.failures, 1)};
+  if (returned.unless_since)
+    for (const auto dead_letters = dead_letter_topic_of(returned.group);
+         const auto& one : settings.observed.resets)
+      if (one.topic == dead_letters) plan.dead_letters_reset_at = one.at;
+  return plan;
 }
 
 namespace {
 
 /// The properties of the message, with where it came from.
-std::string properties_of(const record_view& message, std::int32_t delay_level) {
+std::string properties_of(const record_view& message, const retry_plan& plan, bool is_by_operator) {
   // Authorization relies on the origin, so one that a producer has passed on does not count.
   const bool was_returned = has_trusted_origin(message.topic);
   bool has_topic = false, has_id = false;
@@ -53,20 +58,26 @@ std::string properties_of(const record_view& message, std::int32_t delay_level) 
     if (name == property::retry_topic && !was_returned) return true;
     has_topic |= name == property::retry_topic;
     has_id |= name == property::origin_id;
-    return name == property::delay || name.starts_with(property::timer_prefix);
+    return name == property::delay || name == resent_from_property
+           || name.starts_with(property::timer_prefix);
   });
   if (!has_topic) append_property(block, property::retry_topic, message.topic);
   if (!has_id)
     append_property(block, property::origin_id,
                     offset_message_id(message.store_host, message.position));
-  if (delay_level > 0) append_property(block, property::delay, std::to_string(delay_level));
+  if (plan.delay_level > 0)
+    append_property(block, property::delay, std::to_string(plan.delay_level));
+  if (is_by_operator)
+    append_property(block, resent_from_property,
+                    std::to_string(message.position.value) + "-"
+                      + std::to_string(plan.dead_letters_reset_at));
   return block;
 }
 
-caf::expected<std::vector<std::uint8_t>> draft_of(record_view message, std::int32_t failures,
+caf::expected<std::vector<std::uint8_t>> draft_of(record_view message, const local_return& returned,
                                                   const retry_plan& plan) {
-  const auto properties = properties_of(message, plan.delay_level);
-  message.reconsume_times = failures;
+  const auto properties = properties_of(message, plan, returned.unless_since.has_value());
+  message.reconsume_times = returned.failures;
   message.sys_flag &= ~sys_flag::transaction_mask; // what was committed is a message like others
   message.prepared_transaction_offset = 0;
   if (plan.delay_level > 0 || plan.due > 0) {
@@ -102,6 +113,8 @@ caf::expected<std::vector<local_send>> retry_batches(const local_return& returne
     batch.queue.value = plan.delay_level > 0 ? levels.capped(plan.delay_level) - 1 : 0;
     batch.count = std::exchange(count, 0);
     batch.drafts = byte_block{std::exchange(drafts, {})};
+    batch.repeated = batch.lists_messages = returned.unless_since.has_value();
+    batch.not_before = returned.unless_since.value_or(log_position{});
     batches.push_back(std::move(batch));
   };
   for (auto rest = returned.records.span(); !rest.empty();) {
@@ -109,7 +122,7 @@ caf::expected<std::vector<local_send>> retry_batches(const local_return& returne
     if (checked.kind != record_kind::valid)
       return make_error(errc::message_illegal,
                         "group " + returned.group.value + " returned an invalid message for retry");
-    auto draft = draft_of(checked.record, returned.failures, plan);
+    auto draft = draft_of(checked.record, returned, plan);
     if (!draft) return std::move(draft.error());
     if (count > 0 && drafts.size() + draft->size() > bytes_max) close();
     drafts.insert(drafts.end(), draft->begin(), draft->end());

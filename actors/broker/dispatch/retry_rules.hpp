@@ -21,6 +21,8 @@ struct retry_plan {
   std::int32_t queues = 1;      ///< that the topic has when it is made now
   std::int32_t delay_level = 0; ///< 0: at once, since nobody gets it
   wall_time_ms due = 0;         ///< instead of a level, by the group's retry policy
+  /// Of the group in its dead-letter topic. After it, the same dead letter can be resent again.
+  wall_time_ms dead_letters_reset_at = 0;
 };
 /// A retry policy delays a message from `now` on, for `longest` at most.
 retry_plan plan_retry(const local_return& returned, const group_settings& settings,

@@ -166,7 +166,7 @@ void consumer_groups::forget_offsets_in(const topic_name& topic) {
     const group_name owner{topic.value.substr(prefix.size())};
     if (const auto* known = catalog_.find(owner)) {
       auto observed = known->observed;
-      std::erase_if(observed.skipped, [&](const skipped_range& one) { return one.topic == topic; });
+      forget_jumps(observed, topic);
       observed.failures_deleted_at = std::max(observed.failures_deleted_at, broker_.wall_time());
       store_observed(owner, observed);
     }

@@ -36,7 +36,7 @@ public:
                  void(unlock_queues), popped_settled(reclaim_popped),
                  offsets_committed(reset_offsets), offsets_committed(remove_group_topic),
                  group_deleted(delete_group), found_group_actor(find_group_actor),
-                 void(group_skipped), void(filters_due), void(unlisted_topic_claimed),
+                 void(group_jumped), void(filters_due), void(unlisted_topic_claimed),
                  void(merge_progress), void(delay_locks), metadata_saved(store_selections),
                  due_work(catch_up_clock)>;
   using on_actor = std::function<void(const caf::expected<consumer_group_handle>&)>;
@@ -148,7 +148,7 @@ private:
   void when_known(const group_name& group, const std::function<void(const group_settings&)>& then);
   void note_subscriptions(const join_consumer_group& joined);
   void save_filters(const group_name& group);
-  void take_skipped(const group_skipped& notification);
+  void take_jumps(const group_jumped& notification);
 
   // group_deletion_actor.cpp
   /// Unless forced, not while it has members. After an error the group is still there, maybe

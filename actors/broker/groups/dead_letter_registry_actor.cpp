@@ -104,9 +104,10 @@ void dead_letter_registry::complete(const group_name& group, dead_letter_queues 
 
 caf::result<dead_letter_queues> dead_letter_registry::describe(const get_dead_letters& request) {
   auto promise = broker_.promise<dead_letter_queues>();
-  load(request.group, [promise](caf::expected<dead_letter_queues> known) mutable {
+  const auto log_end = broker_.readable_log_end();
+  load(request.group, [promise, log_end](caf::expected<dead_letter_queues> known) mutable {
     if (known)
-      promise.deliver(std::move(*known));
+      promise.deliver(dead_letter_queues{std::move(known->queues), log_end});
     else
       promise.deliver(std::move(known.error()));
   });

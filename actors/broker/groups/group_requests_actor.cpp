@@ -29,6 +29,21 @@ void inherit_from_peer(consumer_groups& groups, const broker_context& broker,
   });
 }
 
+/// Waits until the replicas have what `take_jumps` has stored.
+void confirm_jumps(const broker_context& broker, group_catalog& catalog, const group_name& group,
+                   const confirmation& then) {
+  const auto* known = catalog.find(group);
+  if (known == nullptr || known->observed.resets.empty()) return then({});
+  if (broker.check_role(service::writing))
+    return then(make_error(errc::outcome_unknown, "the master has changed while group "
+                                                    + group.value
+                                                    + " was being reset; repeat the reset"));
+  const auto observed = known->observed; // written again, because the first write may have failed
+  catalog.store_observed(group, observed, [&broker, then](const caf::error& why) {
+    why ? then(why) : broker.confirm_definitions(then);
+  });
+}
+
 } // namespace
 
 consumer_groups::requests::behavior_type consumer_groups::behavior() {
@@ -46,7 +61,7 @@ consumer_groups::requests::behavior_type consumer_groups::behavior() {
     broker_.while_serving(service::writing, this, &consumer_groups::remove),
     [this](const release_queues& notice) { release(notice); },
     [this](const unlock_queues& notice) { unlock(notice); },
-    [this](const group_skipped& notification) { take_skipped(notification); },
+    [this](const group_jumped& notification) { take_jumps(notification); },
     [this](const store_selections& request) {
       if (broker_.check_role(service::groups)) return metadata_saved{};
       if (request.is_from_peer)
@@ -156,7 +171,28 @@ caf::result<offsets_committed> consumer_groups::reset(const reset_offsets& reque
           check_queue(broker_.config(), topic, position.queue.topic, position.queue.id))
       return missing;
   }
-  return pass<offsets_committed>(request);
+  using promise_type = caf::typed_response_promise<offsets_committed>;
+  const auto forward = [this, request]<class Delegator>(Delegator& delegator,
+                                                        const consumer_group_handle& group) {
+    promise_type promise;
+    if constexpr (std::is_same_v<Delegator, promise_type>)
+      promise = delegator;
+    else
+      promise = broker_.promise<offsets_committed>();
+    const confirmation respond = deliver_if_confirmed(promise, offsets_committed{});
+    // The group tells of its jumps before it responds.
+    broker_.request(group, request)
+      .then(
+        [this, name = request.group, respond](const offsets_committed&) {
+          if (const auto entry = entries_.find(name);
+              entry != entries_.end() && entry->second.is_closed)
+            return respond(being_deleted(name));
+          confirm_jumps(broker_, catalog_, name, respond);
+        },
+        respond);
+    return promise;
+  };
+  return pass<offsets_committed>(request, forward);
 }
 
 caf::result<committed_offsets> consumer_groups::fetch(const fetch_offsets& request) {

@@ -7,7 +7,7 @@
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/group_start.hpp"
 #include "actors/rules/queue_allocation.hpp"
-#include "actors/rules/read_selection.hpp"
+#include "actors/rules/reset_history.hpp"
 
 namespace cafmq {
 
@@ -121,11 +121,12 @@ consumer_groups::filters_of(const group_name& group,
                                                                   : stored;
 }
 
-void consumer_groups::take_skipped(const group_skipped& notification) {
+void consumer_groups::take_jumps(const group_jumped& notification) {
   const auto* known = catalog_.find(notification.group);
   if (known == nullptr || broker_.check_role(service::writing)) return;
   auto observed = known->observed;
-  add_skipped(observed.skipped, notification.ranges);
+  for (const auto& one : notification.jumps)
+    add_jump(observed, one);
   if (observed != known->observed) store_observed(notification.group, observed);
 }
 

@@ -6,6 +6,7 @@
 #include "actors/broker/protocol/group_handles.hpp"
 #include "actors/broker/protocol/store_handles.hpp"
 #include "actors/rules/read_policy.hpp"
+#include "actors/rules/reset_history.hpp"
 #include "messages/handles/groups.hpp"
 #include "messages/lite.hpp"
 #include "messages/message_carrier.hpp"
@@ -52,10 +53,10 @@ struct other_demands {
   std::vector<std::int64_t> per_second; ///< of the other brokers that respond
 };
 
-/// A group tells what it has skipped, as for `add_skipped`.
-struct group_skipped {
+/// A group tells of its starts and resets, as for `add_jump`.
+struct group_jumped {
   group_name group;
-  std::vector<skipped_range> ranges;
+  std::vector<offset_jump> jumps;
 };
 
 /// A member has claimed a queue of a topic that its group does not subscribe to. Claims do not pass
@@ -128,7 +129,7 @@ using group_reader_handle =
 CAFMQ_LOCAL_MESSAGE(cafmq::get_read_grant)
 CAFMQ_LOCAL_MESSAGE(cafmq::read_granted)
 CAFMQ_LOCAL_MESSAGE(cafmq::check_barrier)
-CAFMQ_LOCAL_MESSAGE(cafmq::group_skipped)
+CAFMQ_LOCAL_MESSAGE(cafmq::group_jumped)
 CAFMQ_LOCAL_MESSAGE(cafmq::unlisted_topic_claimed)
 CAFMQ_LOCAL_MESSAGE(cafmq::store_selections)
 CAFMQ_LOCAL_MESSAGE(cafmq::select_for_pull)

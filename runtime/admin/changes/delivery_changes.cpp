@@ -59,12 +59,11 @@ change_result send_chosen(admin& cluster, const group_name& group, const chosen_
     try {
       for (const auto& [queue, ranges] : chosen.ranges)
         if (queue.broker == broker)
-          administration::redeliver(requests_of(cluster), group, queue, ranges, done);
+          administration::redeliver(requests_of(cluster), group, chosen, queue, done);
       outcome.brokers.push_back({broker.value});
-      if (done.sent < planned.sent)
+      if (const auto missing = planned.sent - done.sent - done.repeats; missing > 0)
         outcome.brokers.back() = {broker.value, change_state::partly_done,
-                                  messages_were(planned.sent - done.sent) + " no longer on broker "
-                                    + broker.value};
+                                  messages_were(missing) + " no longer on broker " + broker.value};
     } catch (const refused& end) {
       outcome.add_failure(broker.value, end.why);
       if (done.sent + done.discarded > 0) outcome.brokers.back().state = change_state::partly_done;
@@ -72,9 +71,18 @@ change_result send_chosen(admin& cluster, const group_name& group, const chosen_
     }
     total.sent += done.sent;
     total.discarded += done.discarded;
+    total.repeats += done.repeats;
   }
   add_absent(outcome, unreachable_in(chosen.gaps), messages_left_out);
   return outcome;
+}
+
+/// For the messages that the broker has not stored again.
+void add_repeats(const redelivery_counts& done, change_result& outcome, json_line& line) {
+  if (done.repeats == 0) return;
+  outcome.text +=
+    messages_were(done.repeats) + " left out: another request has queued each first\n";
+  line.number("alreadyQueued", done.repeats);
 }
 
 /// A lane that is not open hands its retries over.
@@ -231,6 +239,7 @@ planned_change plan_dead_letters(admin& cluster, const dead_letter_request& requ
               outcome.text += messages_were(done.discarded) + " discarded\n";
               line.number("discarded", done.discarded);
             }
+            add_repeats(done, outcome, line);
             outcome.json_lines = {line.str()};
             return outcome;
           }};
@@ -278,11 +287,12 @@ planned_change plan_redelivery(admin& cluster, const redelivery_request& request
             auto outcome = send_chosen(cluster, request.group, chosen, done);
             outcome.text =
               messages_were(done.sent) + " queued for redelivery to group " + receiver + "\n";
-            outcome.json_lines = {json_line{}
-                                    .text("topic", request.topic.value)
-                                    .text("group", request.group.value)
-                                    .number("redelivered", done.sent)
-                                    .str()};
+            json_line line;
+            line.text("topic", request.topic.value)
+              .text("group", request.group.value)
+              .number("redelivered", done.sent);
+            add_repeats(done, outcome, line);
+            outcome.json_lines = {line.str()};
             return outcome;
           }};
 }

@@ -36,14 +36,48 @@ message_mark mark_by_progress(const message_progress& progress, message_state un
   return {{}, message_state::unknown};
 }
 
+/// Of the deliveries of one record.
+struct finished_pass {
+  /// When the last pass began that is known to have finished it; 0 for the first.
+  std::optional<wall_time_ms> began;
+  wall_time_ms unknown_until = 0; ///< another one may have begun until then, and have finished it
+};
+
+finished_pass last_pass_of(const pass_history& passes, delivery_stage stage) {
+  if (stage != delivery_stage::finished || passes.is_skipped)
+    return {passes.finished_in, passes.unknown_until};
+  if (passes.skips_unknown_until == 0 || passes.skips_unknown_until < passes.replayed_at)
+    return {passes.replayed_at,
+            passes.replayed_at > passes.unknown_until ? 0 : passes.unknown_until};
+  return {passes.finished_in,
+          std::max({passes.unknown_until, passes.replayed_at, wall_time_ms{1}})};
+}
+
+message_mark unknown_after_reset(std::int32_t failures) {
+  return {{},
+          message_state::unknown,
+          failures,
+          0,
+          "the group has passed it, and the record of its starts and resets does not tell whether "
+          "it has consumed it"};
+}
+
+/// Pre: the group's offset has passed the record, and no later copy shows a failure.
+message_mark mark_by_passes(const pass_history& passes, std::int32_t failures) {
+  const auto last = last_pass_of(passes, delivery_stage::finished);
+  if (last.began) return {{}, message_state::consumed, failures};
+  return last.unknown_until > 0 ? unknown_after_reset(failures)
+                                : message_mark{{}, message_state::skipped, failures};
+}
+
 message_mark mark_by_copy(const copy_facts& copy) {
   const auto unread = copy.is_resent      ? message_state::resent
                       : copy.failures > 0 ? message_state::comes_again
                                           : message_state::waits;
   if (copy.where == copy_facts::place::scheduled) return {{}, unread, copy.failures, copy.due};
   if (copy.where == copy_facts::place::retry_topic)
-    return copy.is_skipped ? message_mark{{}, message_state::skipped, copy.failures}
-                           : mark_by_progress(copy.progress, unread, copy.failures);
+    return is_pending(copy) ? mark_by_progress(copy.progress, unread, copy.failures)
+                            : mark_by_passes(copy.passes, copy.failures);
   if (copy.decision == dead_letter_state::discarded)
     return {{}, message_state::skipped, copy.failures, 0, {}, true};
   const bool waits = copy.decision == dead_letter_state::waiting;
@@ -62,15 +96,17 @@ message_mark mark_by_members(const broadcast_counts& counts) {
   return {{}, state, 0, 0, std::move(detail)};
 }
 
-message_state state_by_exclusion(exclusion why) {
-  switch (why) {
-    case exclusion::filtered: return message_state::filtered;
-    case exclusion::other_lane: return message_state::other_lane;
-    case exclusion::unknown_lane: return message_state::passed;
-    case exclusion::skipped: return message_state::skipped;
+message_mark mark_without_copies(const group_facts& facts) {
+  switch (facts.excluded) {
+    case exclusion::filtered: return {{}, message_state::filtered};
+    case exclusion::other_lane: return {{}, message_state::other_lane};
+    case exclusion::unknown_lane: return {{}, message_state::passed};
+    case exclusion::skipped:
+      return facts.passes.unknown_until > 0 ? unknown_after_reset(0)
+                                            : message_mark{{}, message_state::skipped};
     case exclusion::none: break;
   }
-  return message_state::consumed;
+  return mark_by_passes(facts.passes, 0);
 }
 
 bool is_waiting_dead_letter(const copy_facts& copy) {
@@ -78,51 +114,55 @@ bool is_waiting_dead_letter(const copy_facts& copy) {
          && copy.decision == dead_letter_state::waiting;
 }
 
-/// A redelivery does not settle the dead letter. `last`: the newest copy.
-message_mark mark_by_dead_letter(const copy_facts& dead, const copy_facts& last,
-                                 bool may_lack_copies) {
-  auto mark = mark_by_copy(dead);
-  if (last.where == copy_facts::place::retry_topic && !last.is_skipped && !may_lack_copies)
-    mark.detail = "it was redelivered and consumed since; discard the dead letter, or a resend "
-                  "delivers it again";
-  return mark;
+/// Only the absence of a later copy shows that a delivery has succeeded.
+message_mark if_proven(const group_facts& facts, const message_mark& mark) {
+  if (!facts.may_lack_copies
+      || (mark.state != message_state::consumed && mark.state != message_state::resent))
+    return mark;
+  return {{},
+          message_state::unknown,
+          mark.failures,
+          0,
+          "it was consumed or has failed; the group's retries or dead letters of that time were "
+          "deleted, or have expired"};
 }
 
-/// What is still to happen comes before what has happened.
-message_mark mark_by_facts(const group_facts& facts) {
-  if (!facts.problem.empty()) return {{}, message_state::unknown, 0, 0, facts.problem};
+/// By `last`, the newest copy, unless a reset has had the message or a retry delivered again since.
+message_mark mark_after_replays(const group_facts& facts, const copy_facts& last) {
+  std::vector<finished_pass> passes;
+  if (facts.progress && (facts.excluded == exclusion::none || facts.excluded == exclusion::skipped))
+    passes.push_back(last_pass_of(facts.passes, facts.progress->stage));
+  for (const auto& one : facts.copies)
+    if (one.where == copy_facts::place::retry_topic)
+      passes.push_back(last_pass_of(one.passes, one.progress.stage));
+  if (std::ranges::any_of(passes,
+                          [&](const finished_pass& one) { return one.began > last.stored; }))
+    return {{}, message_state::consumed, last.failures};
+  auto mark = mark_by_copy(last);
+  const bool may_be_consumed = std::ranges::any_of(
+    passes, [&](const finished_pass& one) { return one.unknown_until > last.stored; });
+  return may_be_consumed && mark.state != message_state::consumed
+           ? unknown_after_reset(last.failures)
+           : mark;
+}
+
+/// What is still to happen comes before what has happened. `dead`: the newest one that waits.
+message_mark mark_by_deliveries(const group_facts& facts, const copy_facts* dead) {
   const auto& own = facts.progress;
-  if (own && own->broadcast.members > 0)
-    return facts.excluded == exclusion::filtered ? message_mark{{}, message_state::filtered}
-                                                 : mark_by_members(own->broadcast);
   const auto* last = newest_copy_where(facts, [](const copy_facts&) { return true; });
   // An offset can lag behind a retry that a consumer has got and failed again.
   const auto* pending = newest_copy_where(facts, [&](const copy_facts& one) {
-    return is_pending(one) && (&one == last || one.progress.stage != delivery_stage::held);
+    return is_pending(one)
+           && (&one == last || one.progress.stage != delivery_stage::held
+               || one.passes.replayed_at > last->stored);
   });
-  const auto* dead = newest_copy_where(facts, is_waiting_dead_letter);
-  if (pending != nullptr) {
-    auto mark = mark_by_copy(*pending);
-    if (dead != nullptr && mark.detail.empty()) mark.detail = "its dead letter still waits";
-    return mark;
-  }
-  if (dead != nullptr) return mark_by_dead_letter(*dead, *last, facts.may_lack_copies);
-  // Only the absence of a later copy shows that a delivery has succeeded.
-  const auto if_proven = [&](const message_mark& mark) -> message_mark {
-    if (!facts.may_lack_copies
-        || (mark.state != message_state::consumed && mark.state != message_state::resent))
-      return mark;
-    return {{},
-            message_state::unknown,
-            mark.failures,
-            0,
-            "it was consumed or has failed; the group's retries or dead letters of that time were "
-            "deleted, or have expired"};
-  };
+  if (pending != nullptr) return mark_by_copy(*pending);
   const bool may_get_it =
     facts.excluded == exclusion::none || facts.excluded == exclusion::unknown_lane;
+  // Likewise behind the message itself.
   const bool has_failed_with_it =
-    own && last != nullptr && own->stage == delivery_stage::held && own->deliveries == 0;
+    own && last != nullptr && facts.passes.replayed_at <= last->stored
+    && (dead != nullptr || (own->stage == delivery_stage::held && own->deliveries == 0));
   if (own && may_get_it && own->stage != delivery_stage::finished && !has_failed_with_it)
     return mark_by_progress(*own, message_state::waits, 0);
   // A lane also passes the retries that it hands over to its parent.
@@ -130,9 +170,33 @@ message_mark mark_by_facts(const group_facts& facts) {
                               && last->where == copy_facts::place::retry_topic
                               && facts.excluded != exclusion::filtered
                               && facts.excluded != exclusion::skipped;
-  if (last != nullptr && !is_handed_over) return if_proven(mark_by_copy(*last));
+  if (last != nullptr && !is_handed_over) {
+    auto mark = if_proven(facts, mark_after_replays(facts, *last));
+    const bool is_decided =
+      mark.state == message_state::consumed || mark.state == message_state::unknown;
+    return dead == nullptr || is_decided ? mark : mark_by_copy(*dead);
+  }
+  if (dead != nullptr) return mark_by_copy(*dead);
   if (!own) return {{}, message_state::unknown, 0, 0, "the message has expired in its topic"};
-  return if_proven({{}, state_by_exclusion(facts.excluded)});
+  return if_proven(facts, mark_without_copies(facts));
+}
+
+message_mark mark_by_facts(const group_facts& facts) {
+  if (!facts.problem.empty()) return {{}, message_state::unknown, 0, 0, facts.problem};
+  if (const auto& own = facts.progress; own && own->broadcast.members > 0)
+    return facts.excluded == exclusion::filtered ? message_mark{{}, message_state::filtered}
+                                                 : mark_by_members(own->broadcast);
+  const auto* dead = newest_copy_where(facts, is_waiting_dead_letter);
+  auto mark = mark_by_deliveries(facts, dead);
+  mark.has_dead_letter = dead != nullptr;
+  // Neither a redelivery nor a reset settles the dead letter.
+  if (dead == nullptr || mark.state == message_state::given_up) return mark;
+  if (!mark.detail.empty()) mark.detail += "; ";
+  mark.detail += mark.state == message_state::consumed
+                   ? "it was consumed since it became a dead letter; discard the dead letter, or a "
+                     "resend delivers it again"
+                   : "its dead letter still waits";
+  return mark;
 }
 
 message_status status_of_send(const message_facts& facts) {
@@ -163,7 +227,7 @@ message_status status_of_send(const message_facts& facts) {
 
 bool is_pending(const copy_facts& copy) {
   return copy.where == copy_facts::place::scheduled
-         || (copy.where == copy_facts::place::retry_topic && !copy.is_skipped
+         || (copy.where == copy_facts::place::retry_topic && !copy.passes.is_skipped
              && copy.progress.stage != delivery_stage::finished);
 }
 

@@ -6,6 +6,7 @@
 
 #include "actors/rules/dead_letter_rules.hpp"
 #include "actors/rules/read_selection.hpp"
+#include "actors/rules/reset_history.hpp"
 #include "messages/admin/message_progress.hpp"
 #include "messages/transactions.hpp"
 #include "runtime/admin/admin_types.hpp"
@@ -25,7 +26,7 @@ struct copy_facts {
   bool is_resent = false;      ///< by an operator
   wall_time_ms due = 0;        ///< of a scheduled one
   message_progress progress{}; ///< in the retry topic
-  bool is_skipped = false;     ///< likewise
+  pass_history passes{};       ///< likewise
   dead_letter_state decision = dead_letter_state::waiting;
 };
 
@@ -39,6 +40,7 @@ struct group_facts {
   std::string problem{}; ///< why these facts are incomplete
   /// A copy that is newer than the message and all of `copies` may be deleted or expired.
   bool may_lack_copies = false;
+  pass_history passes{}; ///< with the message in its own topic
 };
 
 struct message_facts {

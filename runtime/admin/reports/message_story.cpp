@@ -90,15 +90,6 @@ std::string with_detail(std::string text, const std::string& detail) {
   return text;
 }
 
-/// A broker keeps no record of a reset to earlier messages, so these states can hide a delivery.
-std::string replay_caveat(const message_mark& mark) {
-  if (mark.state == message_state::given_up || mark.is_discarded)
-    return "if the group was reset to before it since, it may also have consumed it";
-  if (mark.state == message_state::skipped)
-    return "if the group was first reset to before it, it may have consumed it earlier";
-  return {};
-}
-
 std::string storing_text(const message_life& life) {
   const auto& message = life.message;
   if (message.queue_topic() == life.topic.value)
@@ -147,8 +138,7 @@ std::string state_text(const message_life& life) {
 }
 
 std::string text_of(const message_mark& mark) {
-  return with_detail(text_without_detail(mark),
-                     mark.detail.empty() ? replay_caveat(mark) : mark.detail);
+  return with_detail(text_without_detail(mark), mark.detail);
 }
 
 std::string state_json(const message_life& life) {
@@ -173,6 +163,7 @@ std::string json_of(const message_mark& mark) {
     .number("failures", mark.failures);
   if (mark.due > 0) line.number("due", mark.due);
   if (mark.is_discarded) line.flag("isDiscarded", true);
+  if (mark.has_dead_letter) line.flag("hasDeadLetter", true);
   if (!mark.detail.empty()) line.text("detail", mark.detail);
   return line.str();
 }

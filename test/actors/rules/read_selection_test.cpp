@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "actors/rules/read_selection.hpp"
+#include "actors/rules/reset_history.hpp"
 #include "messages/codec/group_json.hpp"
 
 namespace cafmq::read_selection_test {
@@ -8,7 +9,7 @@ namespace cafmq::read_selection_test {
 TEST_CASE("read_selection: a group has skipped what it was reset past, until it is reset back") {
   group_settings settings;
   const auto reset = [&](std::int64_t from, std::int64_t to) {
-    add_skipped(settings.observed.skipped, {{{"orders"}, {0}, {from}, {to}, 1'000}});
+    add_jump(settings.observed, {{{"orders"}, {0}}, {from}, {to}, 1'000, true});
     settings = decode_group_settings(encode_group_settings({"billing"}, settings));
   };
   const auto is_skipped = [&](std::int64_t offset, std::int32_t queue = 0, wall_time_ms at = 900) {

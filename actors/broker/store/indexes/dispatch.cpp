@@ -46,7 +46,9 @@ bool takes_offset(const record_view& record) {
 
 bool has_indexed_keys(const store_config& config, const record_view& record) {
   return config.message_index_enable || record.topic == parked_topic
-         || !release_origin(record.properties).empty();
+         || !release_origin(record.properties).empty()
+         || (record.topic == schedule_topic
+             && !find_property(record.properties, resent_from_property).empty());
 }
 
 /// One pass over the properties: this runs for each message that is sent.

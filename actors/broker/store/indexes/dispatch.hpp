@@ -34,7 +34,7 @@ bool takes_offset(const record_view& record);
 
 /// Whether the record's keys are entered into the key index. Without messageIndexEnable these are
 /// only the outcomes of transactions and delays, which a new master must find so that it neither
-/// repeats nor contradicts them.
+/// repeats nor contradicts them, and the redeliveries of operators.
 bool has_indexed_keys(const store_config& config, const record_view& record);
 
 /// The rule by which a record of the log enters queue and index, wherever it comes from: a
