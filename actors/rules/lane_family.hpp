@@ -50,6 +50,10 @@ struct lane_family {
   bool hands_over(const group_name& lane) const;
   /// Whether the history says who gets the topic's newest messages.
   bool is_settled(const topic_config& topic) const;
+  /// Whether the history must first say that the topic is read.
+  bool awaits_first_read(const topic_config& topic) const {
+    return !periods_of(topic).empty() && history.topics.at(topic.topic).is_unread;
+  }
   /// Whether the group can read with this filter without passing over messages of its own.
   bool admits(const group_name& group, const topic_config& topic,
               const message_filter& filter) const;

@@ -31,7 +31,7 @@ void add_lanes(read_policy& policy, const read_facts& facts, const local_pull& p
   if (is_for_consumer(pull) && family.hands_over(pull.group, pull.topic)) policy.is_held = true;
   if (!is_split_by_lanes(pull.topic, facts.config)) return;
   // A slave can have a message before it has applied the change of lanes that precedes it.
-  if (facts.is_following || !family.is_settled(facts.topic)
+  if (facts.is_following || !family.is_settled(facts.topic) || family.awaits_first_read(facts.topic)
       || (!pull.selects && is_filter_refused(facts, pull.group, pull.filter)) // or its pops were
       || (is_for_consumer(pull) && family.unordered.contains(pull.group)))
     policy.is_held = true;

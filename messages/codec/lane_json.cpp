@@ -70,6 +70,7 @@ nlohmann::json json_of_periods(const std::map<topic_name, topic_periods>& topics
     auto& entry = result[topic.value];
     entry["topicCreated"] = one.topic_created;
     if (one.is_truncated) entry["truncated"] = true;
+    if (one.is_unread) entry["unread"] = true;
     for (const auto& period : one.periods) {
       nlohmann::json row{{"rules", json_of_lanes(period.rules)},
                          {"offsets", period.offsets},
@@ -107,6 +108,7 @@ std::map<topic_name, topic_periods> lane_periods_in(const nlohmann::json& all) {
       auto& topic = result[{one.key()}];
       topic.topic_created = lane_number_in(one.value().at("topicCreated"));
       topic.is_truncated = one.value().value("truncated", false);
+      topic.is_unread = one.value().value("unread", false);
       topic.periods.push_back({lane_rules_in(period.at("rules")),
                                {},
                                lane_names_in(period.at("finished")),

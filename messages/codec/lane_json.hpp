@@ -62,6 +62,9 @@ struct topic_periods {
   wall_time_ms topic_created = 0;
   std::vector<lane_period> periods{}; ///< oldest first; earlier messages are the parent's
   bool is_truncated = false;          ///< but their periods are forgotten
+  /// No group has read under these periods, so they can still be revised. Reads wait while it is
+  /// set.
+  bool is_unread = false;
 
   bool operator==(const topic_periods&) const = default;
 };

@@ -88,8 +88,9 @@ void begin_first_periods(lane_history& history, const topic_config& topic,
 
 void begin_period(lane_history& history, const topic_config& topic,
                   std::vector<std::int64_t> offsets, bool is_ordered) {
-  auto& [created, periods, is_truncated] = history.topics[topic.topic];
+  auto& [created, periods, is_truncated, is_unread] = history.topics[topic.topic];
   if (std::exchange(created, topic.created) != topic.created) periods.clear();
+  is_unread |= periods.empty();
   if (!periods.empty() && periods.back().offsets == offsets)
     periods.pop_back(); // it has no messages
   periods.push_back(period_for(history, topic.topic, is_ordered));
@@ -153,7 +154,7 @@ void revise_periods(lane_history& history, const topic_name& topic, bool is_orde
                     const period_usage& usage) {
   const auto wanted = period_for(history, topic, is_ordered);
   for (auto& period : history.topics.at(topic).periods) {
-    if (!usage.has_any_read) set_order(period, is_ordered);
+    if (history.topics.at(topic).is_unread) set_order(period, is_ordered);
     for (const auto& [lane, subscription] : wanted.subscriptions)
       for (const auto& filter : subscription.filters)
         if (period.waits_for(lane) && !admits(period, lane, filter)

@@ -48,7 +48,6 @@ std::set<group_name> replay_lanes(lane_history& history, const std::vector<queue
 /// Which groups have relied on the periods of a topic.
 struct period_usage {
   bool has_parent_read = true;
-  bool has_any_read = true;
   message_filter parent_filter{};
 };
 /// Applies the wanted subscriptions and order to stored messages, too, where that gives no group a

@@ -125,17 +125,14 @@ wanted_subscriptions(pointer self, const lane_family& family, const group_descri
 period_usage usage_of(pointer self, const lane_family& family, const group_descriptions& groups,
                       const topic_config& topic) {
   const auto& first = family.periods_of(topic).front();
-  const auto has_read = [&](const group_name& group) {
-    return state_of(self, family)->groups[group].served.contains(topic.topic)
-           || std::ranges::any_of(groups.at(group).queues, [&](const group_queue& one) {
-                return one.queue.topic == topic.topic
-                       && one.committed > first.offset_in(one.queue.id);
-              });
+  const auto& seen = *state_of(self, family);
+  const auto is_past_start = [&](const group_queue& one) {
+    return one.queue.topic == topic.topic && one.committed > first.offset_in(one.queue.id);
   };
   // A consumer continues behind what a former master has given it, even if it has committed
   // nothing.
-  const bool is_own = state_of(self, family)->own_topics.contains(topic.topic);
-  return {!is_own || has_read(family.parent), std::ranges::any_of(family.groups(), has_read),
+  return {!seen.own_topics.contains(topic.topic) || seen.parent_reads.contains(topic.topic)
+            || std::ranges::any_of(groups.at(family.parent).queues, is_past_start),
           parent_filter(self, family, topic.topic).value_or(message_filter{})};
 }
 
@@ -164,11 +161,14 @@ void lane_coordinator::note_grant(const lane_family& family, const group_name& g
                                   const topic_config& topic, const read_policy& policy) {
   auto* const self = state_.get();
   auto& seen = *state_of(self, family);
-  if (policy.selects) seen.groups[group].served.insert(topic.topic);
-  if (!policy.is_held || !is_split_by_lanes(topic.topic, self->broker.config())
-      || family.is_settled(topic))
+  if (policy.selects && group == family.parent) seen.parent_reads.insert(topic.topic);
+  if (!policy.is_held || !is_split_by_lanes(topic.topic, self->broker.config())) return;
+  if (!family.is_settled(topic))
+    seen.new_topics.insert(topic.topic);
+  else if (family.awaits_first_read(topic))
+    seen.first_reads.insert(topic.topic);
+  else
     return;
-  seen.new_topics.insert(topic.topic);
   apply_lanes(self, family.parent, {});
 }
 

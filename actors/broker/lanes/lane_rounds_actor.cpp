@@ -240,6 +240,10 @@ void decide_lanes(pointer self, const round_pointer& round) {
   round->history.subscriptions = wanted_subscriptions(self, family, round->groups);
   replay_lanes(round->history, round->seen->resets);
   if (round->history != family.history) return store_history(self, round);
+  for (auto& [topic, periods] : round->history.topics)
+    periods.is_unread &= !round->seen->first_reads.contains(topic);
+  if (round->history != family.history) return store_history(self, round);
+  round->seen->first_reads.clear();
   if (!std::exchange(round->seen->resets, {}).empty()) return end_lane_round(self, round);
   find_absent_lanes(self, *round);
   if (!planted(bug::keep_closed_lane)) retire_all_periods(self, *round);

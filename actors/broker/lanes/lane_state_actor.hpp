@@ -22,7 +22,6 @@ struct family_state {
     bool keeps_retries = false; ///< an inactive lane has some, which its parent would not read
     std::optional<time_point> last_read;
     std::optional<time_point> last_pull;
-    std::set<topic_name> served; ///< it may have passed messages of these
     std::map<topic_name, subscription_watch> subscriptions; ///< of a lane
     std::string problem; ///< of its handover, as the last round found it
   };
@@ -36,6 +35,8 @@ struct family_state {
   std::map<topic_name, reader> readers;
   bool reads_retries = false;         ///< as the parent's last members did
   std::set<topic_name> new_topics;    ///< that were pulled and have no period
+  std::set<topic_name> first_reads;   ///< that wait for the history
+  std::set<topic_name> parent_reads;  ///< it may have passed messages of these
   std::set<topic_name> own_topics;    ///< whose first period no former master has known
   std::vector<queue_position> resets; ///< of the parent, which wait for the history
   std::map<local_queue, std::shared_ptr<lane_replay>> replays;
