@@ -247,17 +247,11 @@ void broker_port::create_for_send(const principal& who, const local_send& batch,
                                   std::int32_t queues, const std::function<void()>& done) const {
   if (!permits(who, batch)) return done();
   const auto go_on = [done](const auto&) { done(); };
-  const auto create = [=, this, topic = batch.topic](const topic_configs& found) {
-    const auto& key = found.topics.front();
-    if ((key.perm & permission::inherit) == 0) return done();
-    topic_config config;
-    config.topic = topic;
-    config.read_queues = config.write_queues = std::min(queues, key.write_queues);
-    config.perm = key.perm & ~permission::inherit;
-    forward(update_topic{std::move(config), true}).then(go_on, go_on);
-  };
+  update_topic wanted{.config = {}, .is_for_send = true};
+  wanted.config.topic = batch.topic;
+  wanted.config.write_queues = queues;
   forward(get_topic_configs{batch.topic}).then(go_on, [=, this](const caf::error&) {
-    forward(get_topic_configs{{auto_create_topic_key}}).then(create, go_on);
+    forward(wanted).then(go_on, go_on);
   });
 }
 

@@ -16,6 +16,9 @@ struct update_topic {
   bool must_be_new = false;
   /// Where set, it takes the place of `config.attributes`.
   std::optional<attribute_changes> changes{};
+  /// A producer expects the topic with so many write queues. It is created as by a send, if it is
+  /// not there, and the rest of `config` does not count.
+  bool is_for_send = false;
 };
 CAFMQ_WIRE(update_topic)
 

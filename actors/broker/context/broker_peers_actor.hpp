@@ -42,6 +42,8 @@ public:
   /// The other brokers of CafMQ that have the topic, also if they are missing or have just got it.
   void find_others_with(const topic_name& topic,
                         const std::function<void(caf::expected<std::set<broker_name>>)>& then);
+  /// It fails if only missing brokers have the topic, or if no name server can tell.
+  void check_not_missing(const topic_name& topic, const confirmation& then);
   /// Whether a name server has listed any broker yet.
   bool knows_brokers() const { return !brokers_.empty(); }
   /// Whether the name server expects it back.

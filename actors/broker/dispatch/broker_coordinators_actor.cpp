@@ -76,6 +76,9 @@ topic_ports ports_for_topics(pointer self) {
   ports.find_elsewhere = [=](const topic_name& topic, const auto& then) {
     broker->peers->find_others_with(topic, then);
   };
+  ports.check_not_missing = [=](const topic_name& topic, const confirmation& then) {
+    broker->peers->check_not_missing(topic, then);
+  };
   ports.start_groups = [=](const auto& added, const auto& is_current, const auto& save) {
     broker->groups->consumers().start_in_added_queues(added, is_current, save);
   };

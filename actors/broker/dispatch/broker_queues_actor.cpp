@@ -182,7 +182,7 @@ template <class GoOn>
 caf::error create_and_send(pointer self, local_send& batch, GoOn go_on) {
   if (auto refused = take_room(self->state, batch)) return refused;
   return self->state.topics->create_by_sending(
-    batch.topic, [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
+    {batch.topic}, [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
       if (topic)
         go_on(batch, admit(self, *topic, batch));
       else

@@ -192,6 +192,7 @@ void topic_registry::announce(const topic_changes& changes) {
 }
 
 caf::result<topic_changed> topic_registry::update(const update_topic& request) {
+  if (request.is_for_send) return create_for_producer(request.config);
   broker_.audit(change_text(request));
   if (auto refused = check_room(request.config.topic)) return refused;
   auto promise = broker_.promise<topic_changed>();
@@ -230,18 +231,45 @@ caf::result<topic_changed> topic_registry::update(const update_topic& request) {
   return promise;
 }
 
-caf::error topic_registry::create_by_sending(const topic_name& topic, on_topic done) {
+/// A topic of missing brokers has settings that this one does not know, such as a deduplication
+/// window.
+caf::error topic_registry::create_by_sending(const auto_create_topic& wanted, on_topic done) {
+  const auto& topic = wanted.topic;
   if (is_closed(topic)) return being_deleted(topic);
   if (!table().may_auto_create(topic))
     return make_error(errc::topic_not_exist,
                       "topic " + topic.value + " is not on broker " + broker_.config().broker_name
                         + ", which does not create topics automatically; create it first");
   if (auto refused = check_room(topic)) return refused;
-  auto finish = [done = std::move(done)](const topic_journal::outcome& outcome) {
-    done(outcome.topic);
+  if (creating_.size() >= waiting_changes_max && !creating_.contains(topic))
+    return busy_with_changes();
+  auto& waiting = creating_[topic];
+  waiting.push_back(std::move(done));
+  if (waiting.size() > 1) return {};
+  const auto finish = [this, topic](const caf::expected<topic_config>& made) {
+    const auto ended = creating_.extract(topic);
+    for (const auto& one : ended.mapped())
+      one(made);
   };
-  if (!submit_change(auto_create_topic{topic}, std::move(finish))) return busy_with_changes();
+  ports_.check_not_missing(topic, [=, this](caf::error refused) {
+    if (!refused) refused = broker_.check_role(service::writing);
+    if (!refused && is_closed(wanted.topic)) refused = being_deleted(wanted.topic);
+    if (!refused && !submit_change(wanted, [=](const auto& outcome) { finish(outcome.topic); }))
+      refused = busy_with_changes();
+    if (refused) finish(refused);
+  });
   return {};
+}
+
+caf::result<topic_changed> topic_registry::create_for_producer(const topic_config& expected) {
+  if (const auto* known = find_open(expected.topic)) return topic_changed{*known};
+  auto promise = broker_.promise<topic_changed>();
+  const auto respond = [promise](const caf::expected<topic_config>& made) mutable {
+    made ? promise.deliver(topic_changed{*made}) : promise.deliver(made.error());
+  };
+  if (auto refused = create_by_sending({expected.topic, expected.write_queues}, respond))
+    promise.deliver(std::move(refused));
+  return promise;
 }
 
 caf::error topic_registry::create_for_group(const topic_name& topic, std::int32_t queues,

@@ -32,6 +32,8 @@ struct topic_ports {
   std::function<void(const topic_name&,
                      const std::function<void(caf::expected<std::set<broker_name>>)>&)>
     find_elsewhere;
+  /// As `broker_peers::check_not_missing`.
+  std::function<void(const topic_name&, const confirmation&)> check_not_missing;
   /// As `consumer_groups::start_in_added_queues`.
   std::function<void(const std::vector<queue_position>&, const std::function<bool()>&,
                      const confirmation&)>
@@ -70,7 +72,7 @@ public:
 
   /// Creates a topic that somebody sends to, and calls `done` once it is on disk or refused. After
   /// an error there is no call. Errors: topic_not_exist, system_busy.
-  caf::error create_by_sending(const topic_name& topic, on_topic done);
+  caf::error create_by_sending(const auto_create_topic& wanted, on_topic done);
   /// Likewise for the topic of a group's failed messages.
   caf::error create_for_group(const topic_name& topic, std::int32_t queues, on_topic done);
   /// Creates a topic whose messages were found, with this many queues.
@@ -101,6 +103,7 @@ private:
   using on_outcome = std::function<void(const topic_journal::outcome&)>;
 
   caf::result<topic_changed> update(const update_topic& request);
+  caf::result<topic_changed> create_for_producer(const topic_config& expected);
   caf::result<topic_deleted> remove(const delete_topic& request);
   caf::result<deletion_recorded> record(const record_deletion& request);
   caf::result<topic_configs> list(const get_topic_configs& query);
@@ -131,6 +134,8 @@ private:
   std::map<topic_journal::ticket, on_outcome> changes_;
   /// Topics whose deletion is under way, and who waits for it. They are closed to all.
   std::map<topic_name, std::vector<confirmation>> deleting_;
+  /// Topics that sends are creating, and those sends in their order.
+  std::map<topic_name, std::vector<on_topic>> creating_;
   std::set<topic_name> marked_; ///< all that `awaits_deletion`
   std::set<topic_name> static_topics_;
   bool has_joined_cluster_ = false;

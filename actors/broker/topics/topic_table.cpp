@@ -193,8 +193,8 @@ caf::expected<topic_config> topic_table::apply_one(const auto_create_topic& chan
   const auto& key = *find({auto_create_topic_key});
   topic_config made;
   made.topic = change.topic;
-  made.read_queues = made.write_queues =
-    std::min(config_.default_topic_queue_nums, key.write_queues);
+  made.read_queues = made.write_queues = std::min(
+    change.queues > 0 ? change.queues : config_.default_topic_queue_nums, key.write_queues);
   made.perm = key.perm & ~permission::inherit;
   return insert(std::move(made), now);
 }

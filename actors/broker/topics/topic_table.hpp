@@ -26,6 +26,7 @@ struct set_topic {
 /// Makes a topic that somebody sends to, unless it is there.
 struct auto_create_topic {
   topic_name topic;
+  std::int32_t queues = 0; ///< 0: defaultTopicQueueNums
 };
 /// Before its messages are deleted: offsets from before count no more, however far that gets.
 /// With controllers it also closes the topic for good: see `awaits_deletion`.
