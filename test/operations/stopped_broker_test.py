@@ -168,3 +168,16 @@ def test_a_search_names_a_broker_without_a_master():
         cluster.cafmq("message recall", timer)
         assert "but broker" not in cluster.run("transaction show", timer, code=3).stderr
         assert "nothing found" in cluster.run("message find orders --key 42", code=3).stderr
+
+
+def test_a_send_creates_no_topic_that_a_stopped_broker_has(cluster):
+    _, stopped = start_two_brokers(cluster)
+    cluster.run("topic create payments --broker broker-b --deduplicate 1h")
+    stopped.stop()
+    for protocol in ("CAFMQ", "ROCKETMQ"):
+        refused = cluster.run(f"produce payments --set protocol={protocol}", text="17.50\n", code=1)
+        assert "no broker of topic payments can be reached" in refused.stderr
+        cluster.run(f"produce new-{protocol} --set protocol={protocol}", text="17.50\n")
+    stopped.start()
+    wait_for(lambda: cluster.run("produce payments", text="17.50\n", code=None).returncode == 0, "broker-b is back")
+    assert {one["brokerName"] for one in cluster.ask("topic show payments") if "queueId" in one} == {"broker-b"}

@@ -250,6 +250,19 @@ TEST_CASE_FIXTURE(lane_stage, "lanes: consumers that turn out ordered get no spl
   CHECK(lane().problem.empty());
 }
 
+TEST_CASE_FIXTURE(lane_stage,
+                  "lanes: a new order takes no message that was passed before a restart") {
+  set_lane({{lane_filter_attribute, "region = 'eu'"}});
+  send(2);
+  queue_offset from;
+  CHECK(pull("billing", from) == keys{"1"}); // and it commits nothing
+  stop("a");
+  REQUIRE_FALSE(start("a"));
+  system.advance(2s);
+  order = pop_order::one_by_one;
+  CHECK(pop("canary") == keys{"0"});
+}
+
 TEST_CASE_FIXTURE(lane_stage, "lanes: a group and its lane pop only their FIFO topic in order") {
   topic_config payments;
   payments.topic = {"payments"};
