@@ -13,6 +13,7 @@
 #include "runtime/admin/admin_result.hpp"
 #include "runtime/admin/changes/plan_parts.hpp"
 #include "runtime/admin/changes/topic_values.hpp"
+#include "runtime/admin/pending_retries.hpp"
 #include "runtime/admin/tier_settings.hpp"
 #include "runtime/admin/topic_questions.hpp"
 #include "runtime/format/table.hpp"
@@ -385,6 +386,21 @@ void add_pending_loss(change_plan& plan, admin& cluster, const topic_name& topic
     "pending", "delayed or undecided transactional messages will be deleted", pending));
 }
 
+/// A retry is a copy that belongs to its group. A count would outdate the plan all the time.
+void warn_of_kept_retries(change_plan& plan, admin& cluster, const topic_name& topic) {
+  if (is_retry_topic(topic) || is_dead_letter_topic(topic)) return;
+  const auto found = administration::groups_with_retries(requests_of(cluster), topic);
+  for (const auto& group : found.groups)
+    plan.warnings.emplace_back("group ")
+      .append(group.value)
+      .append(" has pending retries of this topic's messages; they are not deleted, and will still "
+              "be delivered");
+  if (!found.is_whole)
+    plan.warnings.emplace_back(
+      "not all groups could be searched for pending retries of this topic's messages; those are "
+      "not deleted, and will still be delivered");
+}
+
 /// Also those that have consumed everything, so that a deletion names each group that it concerns.
 void add_lost_offsets(change_plan& plan, admin& cluster, const topic_removal& request) {
   const auto all = cluster.groups(false);
@@ -527,6 +543,7 @@ planned_change plan_topic_deletion(admin& cluster, const topic_removal& request)
   plan.losses.push_back(unread_loss(cluster.unread({topic, where}), "will be deleted"));
   plan.losses.push_back(stored_loss(cluster, {topic, where}, "will be deleted"));
   add_pending_loss(plan, cluster, topic, present);
+  warn_of_kept_retries(plan, cluster, topic);
   add_absent_losses(plan, absent, "will be deleted");
   return {std::move(plan), [&cluster, request, present, absent] {
             auto outcome = apply_deletion(cluster, request, present);
