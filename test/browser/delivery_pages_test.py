@@ -19,6 +19,22 @@ def waiting(stage):
     return [one["body"] for one in stage.ask("dead-letter export billing")]
 
 
+def test_a_dead_letter_that_was_consumed_since_says_so(console):
+    stage, browser, show = console
+    message = stage.send("orders", "order\n")[0]["msgId"]
+    failing = stage.client("consume", "orders", "--group", "billing", "--from", "first", "--exec", "exit 65")
+    wait_for(lambda: waiting(stage), "it is a dead letter")
+    failing.terminate()
+    failing.wait()
+    show(f"message?id={message}")
+    browser.see("waits until it is resent or discarded", "main table")
+    stage.cafmq("group reset billing --topic orders --to first")
+    stage.cafmq("consume orders --group billing --count 1")
+    browser.see("consumed since it became a dead letter", "main table")
+    browser.click("Discard")
+    browser.see("will be discarded", "dialog .plan .loss")
+
+
 def test_the_dialog_shows_the_loss_before_it_discards(console):
     stage, browser, show = console
     stage.send("orders", "".join(f"order {number}\n" for number in range(102)))

@@ -102,5 +102,6 @@ def test_a_redelivered_message_is_told_from_its_dead_letter(node):
     assert "(1) keep waiting" in node.run("message redeliver orders --group billing", dead).stderr
     assert mark_of(node, dead)["detail"] == "its dead letter still waits"
     node.spawn(*node.command_line("consume orders --group billing"), name="repaired")
-    wait_for(lambda: "redelivered and consumed" in mark_of(node, dead)["detail"], "it is consumed", 40)
-    assert mark_of(node, dead)["state"] == "GIVEN_UP"
+    wait_for(lambda: mark_of(node, dead)["state"] == "CONSUMED", "it is consumed", 40)
+    assert "consumed since it became a dead letter" in mark_of(node, dead)["detail"]
+    assert mark_of(node, dead)["hasDeadLetter"]

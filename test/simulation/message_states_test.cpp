@@ -2,6 +2,7 @@
 #include <array>
 #include <cstdlib>
 #include <doctest/doctest.h>
+#include <format>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,6 +21,8 @@
 #include "runtime/admin/group_questions.hpp"
 #include "runtime/admin/life_questions.hpp"
 #include "runtime/admin/message_cursor.hpp"
+#include "runtime/admin/redelivery.hpp"
+#include "runtime/admin/reset_questions.hpp"
 #include "runtime/admin/transaction_questions.hpp"
 #include "runtime/testing/scenario/judge/ledger.hpp"
 #include "runtime/testing/scenario/play.hpp"
@@ -606,6 +609,237 @@ TEST_CASE("message states: states, counts and lists agree with the ledger of a r
                                     "pages of parked",
                                     "pages of dead in billing"})
     CHECK_MESSAGE(covered.contains(claimed), claimed);
+}
+
+// -- resets, resends and redeliveries
+// --------------------------------------------------------------
+
+/// Each group has a consumer that gives up on every other message, and a fixed one. They stop
+/// before `late` sends.
+constexpr std::string_view repair_scenario = R"({"controllers": 3, "lasts": "35s",
+  "brokers": {"a": {"messageDelayLevel": "1s 1s 1s 1s"}, "a-2": {"slaveOf": "a"}, "a-3": {"slaveOf": "a"}},
+  "topics": {"orders": {"queues": 2}},
+  "clients": {
+    "early": {"sends": "orders", "every": "100ms", "messages": 10},
+    "late": {"sends": "orders", "every": "100ms", "messages": 6},
+    "billing-broken": {"consumes": "orders", "group": "billing", "rejectsEvery": 2,
+                       "settings": {"maxReconsumeTimes": 1}},
+    "billing-fixed": {"consumes": "orders", "group": "billing"},
+    "mail-broken": {"consumes": "orders", "group": "mail", "pops": "3s", "rejectsEvery": 2},
+    "mail-fixed": {"consumes": "orders", "group": "mail", "pops": "3s"}},
+  "steps": [
+    {"at": "25s", "stop": ["billing-broken", "mail-broken"]},
+    {"at": "26s", "start": ["billing-fixed", "mail-fixed"]},
+    {"at": "28s", "stop": ["billing-fixed", "mail-fixed"]},
+    {"at": "30s", "start": "late"}]})";
+
+/// An operator repairs both groups at random. All consumers are stopped between the steps.
+class repaired_backend : public observed_backend {
+public:
+  /// What the operator's steps imply for one message and group. The ledger has the rest.
+  struct repairs {
+    bool is_ahead = false;  ///< of the group's offset
+    bool is_queued = false; ///< by a resend or a redelivery
+    story_time resent_at{0};
+    story_time settled_at{0}; ///< its dead letters until then do not wait
+  };
+  using repair_table = std::map<std::pair<std::string, std::string>, repairs>; ///< by both names
+
+  struct look {
+    story_time at;
+    std::string after;
+    repair_table done;
+    std::map<std::string, shown_state> states{};
+  };
+
+  explicit repaired_backend(std::uint64_t seed) : observed_backend(seed), choices_(seed) {}
+
+  caf::error repair() override {
+    run_tool([&](const cluster_questions& asked) {
+      message_cursor{asked, {.topic = orders}}.read({}, [&](const listed_message& one) {
+        messages_[message_of(one.message.body())] = {one.message.msg_id(),
+                                                     one.message.queue_offset()};
+      });
+    });
+    for (const auto& group : repaired_groups)
+      for (const auto& [name, message] : messages_)
+        done_[{name, group}].is_ahead = name.starts_with("late");
+    // These steps reach each state, and random ones follow.
+    std::string steps = "LsfdFLkFfLdr";
+    for (int count = 0; count < 16; ++count)
+      steps += "oooFLdsrrbbffk"[choices_() % 14];
+    for (const char kind : steps) {
+      take_step(kind);
+      auto& seen = looks.emplace_back(now(), steps.substr(0, looks.size() + 1), done_);
+      run_tool([&](const cluster_questions& asked) {
+        for (const auto& [name, message] : messages_)
+          seen.states[name] = trace_message(asked, message.id);
+      });
+    }
+    return virtual_backend::repair();
+  }
+
+  std::vector<look> looks;
+
+private:
+  struct stored_order {
+    std::string id;
+    std::int64_t offset = 0;
+  };
+  static inline const std::array<std::string, 2> repaired_groups{"billing", "mail"};
+
+  /// Resets to the first (F), the last (L) or any offset (o), also right before a failover (k), or
+  /// runs the broken (b) or the fixed consumers (f).
+  void take_step(char kind) {
+    constexpr std::int64_t queue_length = 8;
+    const auto offset = static_cast<std::int64_t>(choices_() % (queue_length + 1));
+    switch (kind) {
+      case 'F': return reset_to(0);
+      case 'L': return reset_to(INT32_MAX);
+      case 'o': return reset_to(offset);
+      case 'k': reset_to(offset); return fail_over();
+      case 'b': return consume("-broken");
+      case 'f': return consume("-fixed");
+      default: return repair_one(kind);
+    }
+  }
+
+  void reset_to(std::int64_t offset) {
+    run_tool([&](const cluster_questions& asked) {
+      for (const auto& group : repaired_groups)
+        CHECK(administration::move_group(asked, {group}, orders, {group_target::to::offset, offset},
+                                         false)
+                .is_complete);
+    });
+    for (auto& [names, one] : done_)
+      one.is_ahead = messages_.at(names.first).offset >= offset;
+  }
+
+  void fail_over() {
+    const auto master = master_of("a");
+    REQUIRE_FALSE(act({.at = now(), .what = deed::kill, .who = {master}}));
+    pass_until(now() + 20s);
+    CHECK(master_of("a") != master);
+    REQUIRE_FALSE(act({.at = now(), .what = deed::start, .who = {master}}));
+    pass_until(now() + 20s);
+  }
+
+  void consume(const std::string& kind) {
+    for (const auto what : {deed::start, deed::stop}) {
+      for (const auto& group : repaired_groups)
+        REQUIRE_FALSE(act({.at = now(), .what = what, .who = {group + kind}}));
+      pass_until(now() + (what == deed::start ? 40s : 5s));
+    }
+    for (auto& [names, one] : done_)
+      one.is_ahead = one.is_queued = false;
+  }
+
+  /// Discards (d) or resends (s) the first dead letter's message, or redelivers (r) any. Two
+  /// operators do it, who have both chosen before either one sends.
+  void repair_one(char kind) {
+    const auto any =
+      std::next(messages_.begin(), static_cast<std::ptrdiff_t>(choices_() % messages_.size()))
+        ->first;
+    for (const auto& group : repaired_groups)
+      run_tool([&](const cluster_questions& asked) {
+        using namespace administration;
+        const auto dead = dead_letters(asked, {group}, 1, false, SIZE_MAX);
+        if (kind != 'r' && dead.empty()) return;
+        const auto name = kind == 'r' ? any : message_of(dead.front().body());
+        const message_choice choice{{messages_.at(name).id}};
+        const auto chosen =
+          kind == 'r'
+            ? choose_messages(asked, orders, {group}, choice)
+            : choose_dead_letters(asked, index_dead_letters(asked, {group}), choice, kind == 'd');
+        redelivery_counts first, second;
+        for (auto* counts : {&first, &second})
+          for (const auto& [queue, ranges] : chosen.ranges)
+            redeliver(asked, {group}, chosen, queue, *counts);
+        auto& done = done_.at({name, group});
+        CHECK((first.sent > 0) == (kind == 's' || (kind == 'r' && !done.is_queued)));
+        CHECK(first.repeats == 0);
+        CHECK(second.sent == 0);
+        CHECK(second.repeats == first.sent);
+        done.is_queued |= kind != 'd';
+        if (kind == 's') done.resent_at = now();
+        if (kind != 'r') done.settled_at = now();
+      });
+  }
+
+  std::mt19937_64 choices_;
+  std::map<std::string, stored_order> messages_;
+  repair_table done_;
+};
+
+struct expected_repair {
+  message_state state = message_state::skipped;
+  bool has_dead_letter = false;
+  std::string label = "skipped";
+};
+
+/// When the consumers have stopped, each message that has failed is a dead letter.
+expected_repair expected_after(const repaired_backend::repairs& done, const ledger_entry& entry,
+                               story_time at) {
+  expected_repair result;
+  const event* last = nullptr;
+  bool has_failed = false;
+  for (const auto* one : entry.deliveries) {
+    if (one->at > at || one->what == happening::begun) continue;
+    last = one;
+    has_failed |= one->what == happening::failed;
+    result.has_dead_letter |= one->what == happening::failed && one->at > done.settled_at;
+  }
+  const auto with = [&](message_state state, const char* label) {
+    return expected_repair{state, result.has_dead_letter, label};
+  };
+  if (done.is_queued) return with(message_state::resent, "resent");
+  if (done.is_ahead) return with(message_state::waits, has_failed ? "dead, then reset" : "waiting");
+  if (last == nullptr) return result;
+  if (last->what == happening::failed)
+    return result.has_dead_letter ? with(message_state::given_up, "dead")
+                                  : with(message_state::skipped, "discarded");
+  return with(message_state::consumed, !has_failed              ? "consumed"
+                                       : result.has_dead_letter ? "consumed, with a dead letter"
+                                       : done.resent_at > 0s    ? "resent, then consumed"
+                                                                : "discarded, and consumed");
+}
+
+TEST_CASE("message states: resets, resends and redeliveries at random agree with the ledger") {
+  std::set<std::string> covered;
+  const auto* more = std::getenv("CAFMQ_SEEDS");
+  const auto seeds = more != nullptr ? std::strtoull(more, nullptr, 10) : 3;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    CAPTURE(seed);
+    const auto read = read_story(std::string{repair_scenario}, "repairs");
+    REQUIRE(to_lines(read.faults) == "");
+    repaired_backend backend{seed};
+    // Its verdicts do not know of the operator's steps.
+    const auto played = play(read.what, backend);
+    REQUIRE_MESSAGE(played, sentence(played.error()));
+    const evidence history{played->as_played, played->run};
+    const auto ledger = make_ledger(history);
+    REQUIRE(ledger.size() == 32);
+    std::vector<std::string> differences;
+    for (const auto& seen : backend.looks)
+      for (const auto& entry : ledger) {
+        const std::string name{entry.message.name}, group{entry.group.group};
+        const auto expected = expected_after(seen.done.at({name, group}), entry, seen.at);
+        const auto& mark = seen.states.at(name).groups.at(group);
+        if (mark.state == expected.state && mark.has_dead_letter == expected.has_dead_letter)
+          covered.insert(std::format("{}: {}", group, expected.label));
+        else
+          differences.push_back(std::format("after {}, {} is {} in {}, not {}; {}", seen.after,
+                                            name, text_of(mark.state), group, expected.label,
+                                            mark.detail));
+      }
+    CHECK_MESSAGE(differences.size() == 0, first_lines(differences));
+  }
+  for (const auto* group : {"billing", "mail"})
+    for (const auto* label :
+         {"skipped", "waiting", "consumed", "dead", "discarded", "resent", "dead, then reset",
+          "consumed, with a dead letter", "resent, then consumed", "discarded, and consumed"})
+      CHECK_MESSAGE(covered.contains(std::format("{}: {}", group, label)), group, ": ",
+                    std::string{label});
 }
 
 } // namespace cafmq::scenario::message_states_test

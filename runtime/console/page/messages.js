@@ -60,6 +60,9 @@ const groupStates = {
   UNKNOWN: ['plain', 'unknown'],
 };
 
+// The broker's sentence names a command, and the page has buttons for that.
+const deadLetterDetails = ({detail}) => detail ?? 'waits until it is resent or discarded';
+
 const deadLetterActions = (group, id) =>
   h(
     'span',
@@ -70,7 +73,7 @@ const deadLetterActions = (group, id) =>
 
 function groupsOf({msgId, topic, state, message, groups, unreachable}) {
   const actionOf = (one) => {
-    if (one.state === 'GIVEN_UP') return deadLetterActions(one.group, msgId);
+    if (one.hasDeadLetter) return deadLetterActions(one.group, msgId);
     const isOver = ['CONSUMED', 'SKIPPED', 'PASSED'].includes(one.state) && message.topic === topic;
     return isOver && change('Redeliver', () => redeliverMessage(topic, msgId, one.group));
   };
@@ -90,7 +93,10 @@ function groupsOf({msgId, topic, state, message, groups, unreachable}) {
       {
         title: 'Details',
         is: 'long',
-        cell: (one) => [one.state !== 'GIVEN_UP' && one.what, one.due > 0 && ['; next delivery ', until(one.due)]],
+        cell: (one) => [
+          one.state === 'GIVEN_UP' ? deadLetterDetails(one) : one.what,
+          one.due > 0 && ['; next delivery ', until(one.due)],
+        ],
       },
       {title: '', cell: actionOf},
     ],

@@ -38,6 +38,21 @@ TEST_CASE("unfinished_pops: of what was passed over, only blocked message groups
   CHECK(unfinished_pops_in({saved}, {3}, {}, 0).value_or(left).passed_hash != left.passed_hash);
 }
 
+TEST_CASE("unfinished_pops: what is finished is uncertain behind the first blocked message") {
+  const auto ranges_of = [](const pop_progress& saved, const std::set<queue_offset>& early) {
+    const auto left = unfinished_pops_in({saved}, {3}, early, 0).value_or(unfinished_pops{});
+    return finished_ranges_in(left, {saved}, {1}, early);
+  };
+  using ranges = std::vector<finished_range>;
+  CHECK(ranges_of(two_open, {{200}, {205}})
+        == ranges{{{1}, {3}}, {{4}, {7}}, {{8}, {201}}, {{205}, {206}}});
+  auto saved = two_open;
+  saved.ahead = {{900}, {{{400}, 1}}, {{key_number("a"), {300}}}};
+  CHECK(
+    ranges_of(saved, {})
+    == ranges{{{1}, {3}}, {{4}, {7}}, {{8}, {300}}, {{300}, {400}, false}, {{401}, {900}, false}});
+}
+
 TEST_CASE("unfinished_pops: a pull gets open messages, backlogs, and all that is new") {
   auto saved = two_open;
   saved.ahead = {{900}, {{{400}, 1}}, {{key_number("a"), {300}}}};

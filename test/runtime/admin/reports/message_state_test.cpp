@@ -75,6 +75,43 @@ TEST_CASE("message_state: a redelivery overrides an exclusion, but a lane's hand
         == message_state::waits);
 }
 
+TEST_CASE("message_state: a replay after a failure decides, and its dead letter still waits") {
+  const auto after = [](message_progress progress, pass_history passes,
+                        dead_letter_state decision = dead_letter_state::waiting) {
+    return status_of({.groups = {{.group = {},
+                                  .progress = progress,
+                                  .copies = {dead(5, decision)},
+                                  .passes = passes}}})
+      .groups.at(0);
+  };
+  CHECK(after(held, {}).state == message_state::given_up); // its offset lags
+  CHECK(after(unread, {.replayed_at = 6}).state == message_state::waits);
+  CHECK(after(held, {.replayed_at = 6}).state == message_state::in_flight);
+  CHECK(after(finished, {.replayed_at = 6}).state == message_state::consumed);
+  CHECK(after(finished, {.replayed_at = 6}).has_dead_letter);
+  CHECK(after(finished, {.replayed_at = 6}, dead_letter_state::discarded).state
+        == message_state::consumed);
+  CHECK(after(finished, {.replayed_at = 4}).state == message_state::given_up); // it failed again
+  CHECK(after(finished, {.replayed_at = 6, .is_skipped = true, .finished_in = 0}).state
+        == message_state::given_up);
+  CHECK(after(finished, {.replayed_at = 7, .is_skipped = true, .finished_in = 6}).state
+        == message_state::consumed);
+  CHECK(after(finished, {.unknown_until = 4}).state == message_state::given_up);
+  CHECK(after(finished, {.unknown_until = 6}).state == message_state::unknown);
+}
+
+TEST_CASE("message_state: where starts and resets are forgotten, only a known delivery counts") {
+  const auto after = [](pass_history passes, exclusion excluded = exclusion::none) {
+    return state_with({.group = {}, .progress = finished, .excluded = excluded, .passes = passes});
+  };
+  CHECK(after({.is_skipped = true, .finished_in = 0}) == message_state::consumed);
+  CHECK(after({.is_skipped = true, .unknown_until = 3}, exclusion::skipped)
+        == message_state::unknown);
+  CHECK(after({.unknown_until = 3}) == message_state::consumed);
+  CHECK(after({.skips_unknown_until = 3}) == message_state::unknown);
+  CHECK(after({.replayed_at = 4, .skips_unknown_until = 3}) == message_state::consumed);
+}
+
 TEST_CASE("message_state: a broadcast is consumed only if each member is known to be done") {
   const auto with = [](broadcast_counts counts) {
     return state_with({.group = {}, .progress = message_progress{.broadcast = counts}});

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 #include <fstream>
+#include <map>
 
 #include "runtime/cli/terminal/message_source.hpp"
 #include "support/child_process.hpp"
@@ -54,6 +55,37 @@ TEST_CASE("message_source: a directory is no file") {
 TEST_CASE("message_source: a file that cannot be read to its end is no shorter file") {
   message_source source{{.topic = "t", .file = "/proc/self/mem"}}; // its first page is unmapped
   CHECK_THROWS_WITH_AS(source.next(), doctest::Contains("cannot be read"), std::runtime_error);
+}
+
+TEST_CASE("message_source: an oversized line is reported with its size, and the others go on") {
+  test::temporary_directory directory;
+  constexpr std::int64_t limit = 100'000;
+  const std::string fitting(limit, 'f');
+  message_source source{
+    {.topic = "t",
+     .file = file_with(directory, "one\n" + std::string(300'000, 'x') + "\n" + fitting + "\n"
+                                    + fitting + "y\ntwo\n" + fitting + fitting),
+     .deduplication_key = "k",
+     .body_bytes_max = limit}};
+  std::map<std::int64_t, std::int64_t> oversized;
+  source.watch_oversized(
+    {.report = [&](std::int64_t line, std::int64_t bytes) { oversized[line] = bytes; }});
+  const auto messages = all(source);
+  REQUIRE(messages.size() == 3);
+  CHECK(messages[0].body == "one");
+  CHECK(messages[1].body == fitting);
+  CHECK(messages[2].body == "two");
+  CHECK(messages[2].properties.at("DEDUP_KEY") == "k#5");
+  CHECK(oversized == decltype(oversized){{2, 300'000}, {4, limit + 1}, {6, 2 * limit}});
+}
+
+TEST_CASE("message_source: an endless line ends when the user stops the command") {
+  message_source source{{.topic = "t", .file = "/dev/zero", .body_bytes_max = 10}};
+  CHECK_FALSE(source.next_if_ready());
+  int asked = 0;
+  source.watch_oversized({.is_stopped = [&] { return ++asked == 3; }});
+  CHECK_FALSE(source.next());
+  CHECK(asked == 3);
 }
 
 TEST_CASE("message_source: with their ends, lines make up the file again") {
