@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <mutex>
+#include <optional>
 #include <poll.h>
 #include <stdexcept>
 #include <sys/signalfd.h>
@@ -267,12 +269,32 @@ private:
   admin cluster_;
 };
 
+/// Answers requests. Its producer starts with the first one, because an idle producer has a timer
+/// that would be half of an idle member's CPU time. Thread-safe.
+class replier {
+public:
+  replier(const client& on, std::string group) : client_(on), group_(std::move(group)) {}
+
+  void reply_to(std::span<const received_message> messages) {
+    for (const auto& one : messages) {
+      if (one.property(property::correlation_id).empty()) continue;
+      std::call_once(started_, [this] { producer_.emplace(client_, producer_config{group_}); });
+      static_cast<void>(producer_->reply(one, answer_for(message_of(one.body()))));
+    }
+  }
+
+private:
+  const client& client_;
+  std::string group_;
+  std::once_flag started_;
+  std::optional<producer> producer_;
+};
+
 /// Consumes as its role says.
 class playing_member {
 public:
   playing_member(const client_assignment& what, const client& on, consumer_config config)
-      : role_(std::get<member_role>(what.role.does)),
-        answers_(on, {.producer_group = what.role.name}),
+      : role_(std::get<member_role>(what.role.does)), answers_(on, what.role.name),
         consumer_(on, as_role(std::move(config))) {
     subscribe(consumer_, role_);
     consumer_.on_message(
@@ -310,18 +332,11 @@ private:
     std::this_thread::sleep_for(role_.takes * messages.size());
     const bool is_well = !is_to_fail(role_, messages);
     report(is_well ? happening::consumed : happening::failed, messages);
-    if (is_well) reply_to(answers_, messages);
+    if (is_well) answers_.reply_to(messages);
     return is_well ? consume_status::success : consume_status::reconsume_later;
   }
 
 public:
-  /// Who has asked gets an answer.
-  static void reply_to(producer& answers, std::span<const received_message> messages) {
-    for (const auto& one : messages)
-      if (!one.property(property::correlation_id).empty())
-        static_cast<void>(answers.reply(one, answer_for(message_of(one.body()))));
-  }
-
   static void report(happening what, std::span<const received_message> messages,
                      std::string_view text = {}) {
     std::string lines;
@@ -345,7 +360,7 @@ public:
 
 private:
   member_role role_;
-  producer answers_;
+  replier answers_;
   push_consumer consumer_; // ends before what its listeners use
 };
 
@@ -353,8 +368,7 @@ private:
 class popping_member {
 public:
   popping_member(const client_assignment& what, const client& on, const consumer_config& config)
-      : role_(std::get<member_role>(what.role.does)),
-        answers_(on, {.producer_group = what.role.name}),
+      : role_(std::get<member_role>(what.role.does)), answers_(on, what.role.name),
         consumer_(on, {role_.group, config.from, role_.in_order}) {
     playing_member::subscribe(consumer_, role_);
   }
@@ -395,14 +409,14 @@ private:
       } else if (has_failed) {
         static_cast<void>(consumer_.change_invisible_duration(one, std::chrono::seconds{1}));
       } else {
-        playing_member::reply_to(answers_, alone);
+        answers_.reply_to(alone);
         static_cast<void>(consumer_.ack(one)); // else it comes again
       }
     }
   }
 
   member_role role_;
-  producer answers_;
+  replier answers_;
   simple_consumer consumer_;
 };
 
