@@ -27,6 +27,17 @@ bool needs_completion(std::string_view properties) {
          && properties.size() + added.size() <= properties_bytes_max;
 }
 
+/// By their size fields alone.
+std::size_t count_records(std::span<const std::uint8_t> records) {
+  std::size_t count = 0;
+  for (; records.size() >= record_fixed_bytes_v1; ++count) {
+    const auto size = static_cast<std::size_t>(record_size(records));
+    if (size < record_fixed_bytes_v1 || size > records.size()) break;
+    records = records.subspan(size);
+  }
+  return count;
+}
+
 /// The properties are the last field of a record. Ours go first, because the last one of a stored
 /// block may lack its terminator.
 void append_completed(std::string& out, std::string_view bytes, std::string_view properties) {
@@ -67,7 +78,8 @@ std::string_view for_delivery(std::string_view records, std::string& buffer) {
   for_each_record(bytes, [&](const record_view& record) {
     const auto size = static_cast<std::size_t>(record.size);
     if (needs_completion(record.properties)) {
-      if (copied == 0) buffer.reserve(records.size() + records.size() / 2);
+      if (copied == 0)
+        buffer.reserve(records.size() + count_records(bytes) * encoded_broker_properties().size());
       buffer.append(records.substr(copied, at - copied));
       append_completed(buffer, records.substr(at, size), record.properties);
       copied = at + size;

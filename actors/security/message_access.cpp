@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
@@ -44,18 +46,23 @@ bool may_read_traces(const principal& who, std::string_view body) {
   return true;
 }
 
+/// It copies nothing if all are kept, because no memory budget counts the copy.
 template <class Keeps>
 found_messages records_where(const byte_block& records, Keeps keeps) {
-  byte_block::bytes kept;
-  std::int32_t count = 0;
+  std::vector<std::span<const std::uint8_t>> kept;
+  std::size_t size = 0;
   const auto* next = records.data();
   for_each_record(records.span(), [&](const record_view& record) {
     const auto* const start = std::exchange(next, next + record.size);
-    if (!keeps(record)) return;
-    kept.insert(kept.end(), start, next);
-    ++count;
+    if (keeps(record)) size += kept.emplace_back(start, next).size();
   });
-  return {count, byte_block{std::move(kept)}};
+  const auto count = static_cast<std::int32_t>(kept.size());
+  if (size == records.size()) return {count, records};
+  byte_block::bytes bytes;
+  bytes.reserve(size);
+  for (const auto one : kept)
+    bytes.insert(bytes.end(), one.begin(), one.end());
+  return {count, byte_block{std::move(bytes)}};
 }
 
 } // namespace

@@ -18,6 +18,7 @@ TEST_CASE("broker_properties: records get them on delivery, once, where they hav
   std::string buffer, unused;
   const auto delivered = for_delivery(stored.view(), buffer);
   CHECK(delivered.size() == stored.size() + 2 * complete.size());
+  CHECK(buffer.capacity() <= stored.size() + 4 * complete.size());
   CHECK(for_delivery(delivered, unused).data() == delivered.data());
 
   bytes.assign(delivered.begin(), delivered.end());

@@ -85,6 +85,15 @@ TEST_CASE("message_access: a forbidden retry or dead letter is neither given nor
   }
 }
 
+TEST_CASE("message_access: a result is copied only if a message is left out") {
+  const auto all = pulled_from("%RETRY%g", property::retry_topic, {"orders", "bills"});
+  const auto same = readable_part(reader(), found_messages{2, all.records});
+  CHECK((same.count == 2 && same.records.data() == all.records.data()));
+  const auto mixed = pulled_from("%RETRY%g", property::retry_topic, {"orders", "wages", "bills"});
+  const auto part = readable_part(reader(), found_messages{3, mixed.records});
+  CHECK((part.count == 2 && part.records.size() == all.records.size()));
+}
+
 TEST_CASE("message_access: a light queue gives no message of a forbidden topic") {
   const topic_name queue{"%LMQ%anna%"};
   const auto allowed = pulled_from("orders", property::keys, {"key"});
