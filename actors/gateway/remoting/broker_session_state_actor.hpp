@@ -296,7 +296,8 @@ const principal& renew(const broker_session_state& session, principal& user);
 /// Counts memberships before they begin. Errors: invalid_parameter, system_busy.
 caf::error count_memberships(session_pointer self, const client_id& client,
                              const std::vector<group_name>& producers,
-                             const std::vector<join_consumer_group>& consumers);
+                             const std::vector<join_consumer_group>& consumers,
+                             std::size_t frame_bytes = 0);
 void take_heartbeat(session_pointer self, const command& request, const request_context& to);
 void take_farewell(session_pointer self, const command& request, const request_context& to);
 /// The group has lost this member, for example by being deleted, or its heartbeat reached a slave.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <tuple>
@@ -18,9 +19,10 @@ public:
   static constexpr std::size_t bytes_max = std::size_t{48} * 1024 * 1024;
 
   /// All of them or none. Errors: invalid_parameter; system_busy, if it would grow beyond `room`.
+  /// `frame_bytes`: of a heartbeat that the session keeps, if its connection does not count that.
   caf::error enter(const client_id& client, const std::vector<group_name>& producers,
-                   const std::vector<join_consumer_group>& consumers,
-                   std::size_t room = bytes_max) {
+                   const std::vector<join_consumer_group>& consumers, std::size_t room = bytes_max,
+                   std::size_t frame_bytes = 0) {
     if (auto why = check_limit(client.value.size(), client_id_bytes_max, "bytes in the client id"))
       return why;
     if (auto why = check_limit(producers.size() + consumers.size(), entries_max, "groups"))
@@ -33,7 +35,8 @@ public:
       for (const auto& topic : one.subscriptions)
         size += subscription_bytes + copies * topic.expression.size();
     }
-    auto count = entries_.size(), total = bytes_;
+    frame_bytes = std::max(frame_bytes, frame_bytes_);
+    auto count = entries_.size(), total = bytes_ + frame_bytes - frame_bytes_;
     for (const auto& [who, size] : wanted) {
       if (auto why = check_limit(std::get<group_name>(who).value.size(), retry_topic_name_bytes_max,
                                  "bytes in a group name"))
@@ -54,6 +57,7 @@ public:
     for (const auto& [who, size] : wanted)
       entries_[who] = size;
     bytes_ = total;
+    frame_bytes_ = frame_bytes;
     return {};
   }
 
@@ -70,8 +74,8 @@ private:
 
   static constexpr std::size_t member_bytes = 4'096;
   static constexpr std::size_t subscription_bytes = 512;
-  /// Of an expression: two in the session, four in the group, and two in what it publishes.
-  static constexpr std::size_t copies = 8;
+  /// Of an expression: one in the session, four in the group, and two in what it publishes.
+  static constexpr std::size_t copies = 7;
 
   void erase(const key& who) {
     if (const auto known = entries_.extract(who)) bytes_ -= known.mapped();
@@ -79,6 +83,7 @@ private:
 
   std::map<key, std::size_t> entries_;
   std::size_t bytes_ = 0;
+  std::size_t frame_bytes_ = 0; ///< the largest so far; part of `bytes_`
 };
 
 } // namespace cafmq::gateway

@@ -110,7 +110,8 @@ const principal& renew(const broker_session_state& session, principal& user) {
 
 caf::error count_memberships(session_pointer self, const client_id& client,
                              const std::vector<group_name>& producers,
-                             const std::vector<join_consumer_group>& consumers) {
+                             const std::vector<join_consumer_group>& consumers,
+                             std::size_t frame_bytes) {
   auto& session = self->state;
   // A large heartbeat must not cause an eviction: a proxy would repeat it in a new tunnel at once.
   constexpr std::size_t room_min = std::size_t{1024} * 1024;
@@ -118,7 +119,7 @@ caf::error count_memberships(session_pointer self, const client_id& client,
   if (const auto& budget = session.parts->memory)
     room = std::clamp(budget->bytes_max() - std::min(budget->used_bytes(), budget->bytes_max()),
                       room_min, membership_ledger::bytes_max);
-  if (auto why = session.ledger.enter(client, producers, consumers, room)) return why;
+  if (auto why = session.ledger.enter(client, producers, consumers, room, frame_bytes)) return why;
   if (session.memory.resize(session.ledger.bytes())) return {};
   return make_error(errc::system_busy,
                     "the clients of this broker have used up node.clientMemoryBytes");
@@ -134,7 +135,8 @@ void take_heartbeat(session_pointer self, const command& request, const request_
   std::vector<join_consumer_group> joinings;
   for (auto& consumer : beat->consumers)
     if (!is_permitted(self, to, joinings.emplace_back(joining_of(beat->client, consumer)))) return;
-  if (const auto why = count_memberships(self, beat->client, beat->producers, joinings))
+  const auto kept_bytes = to.via ? request.frame.size() : 0; // see `forward_membership`
+  if (const auto why = count_memberships(self, beat->client, beat->producers, joinings, kept_bytes))
     return refuse(self, to, why);
   if (session.client != beat->client) session.registered.reset();
   session.client = beat->client;

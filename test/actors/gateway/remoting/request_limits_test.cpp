@@ -115,4 +115,14 @@ TEST_CASE("membership_ledger: a repeated heartbeat is free, and a new client id 
   CHECK(ledger.bytes() < bytes);
 }
 
+TEST_CASE("membership_ledger: the largest kept heartbeat counts once, and needs room") {
+  membership_ledger ledger;
+  CHECK(code_of(ledger.enter({"c"}, {}, {}, 999, 1'000)) == errc::system_busy);
+  CHECK(ledger.bytes() == 0);
+  CHECK_FALSE(ledger.enter({"c"}, {}, {}, 1'000, 1'000));
+  CHECK_FALSE(ledger.enter({"c"}, {}, {}, 0, 1'000));
+  CHECK_FALSE(ledger.enter({"c"}, {}, {}, 0, 10));
+  CHECK(ledger.bytes() == 1'000);
+}
+
 } // namespace request_limits_test
