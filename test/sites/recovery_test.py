@@ -11,6 +11,8 @@ from harness.ports import LOOPBACK, free_port
 from harness.sites import SHORT_LOG, other
 from harness.waiting import wait_for
 
+RETRY_WINDOW_SECONDS = 120  # a message that may be sent again, as in a resend, stays on the disk for this time
+
 
 class SmallSites(Cluster):
     """Node east-0 is a name server and controller, and east-1 and so on are replicas."""
@@ -335,7 +337,7 @@ def test_repeated_resend_finds_its_messages_in_the_tier(sites):
     folder = sites.nodes["east-1"].store / "truncated"
     spare = shutil.copytree(folder, sites.folder / "spare")
     sites.cafmq("store truncated east-1 --resend")
-    wait_for(lambda: "are in tiered storage" in sites.nodes["west-1"].log(), "a segment leaves the disk", 120, 0.5)
+    wait_for(lambda: "are in tiered storage" in sites.nodes["west-1"].log(), "a segment leaves the disk", RETRY_WINDOW_SECONDS + 120, 0.5)
     shutil.copytree(spare, folder, dirs_exist_ok=True)
     assert sites.ask("store truncated east-1 --resend")[0]["sent"] == len(bodies)
     assert sites.stored("orders") == sorted([*bodies, "copied"])
