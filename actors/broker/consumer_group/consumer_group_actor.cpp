@@ -169,14 +169,6 @@ caf::result<group_left> leave(pointer self, const leave_consumer_group& request)
   return group_left{};
 }
 
-host_members members_of_host(pointer self, const client_id& client) {
-  const auto& members = self->state.machine.membership().members();
-  host_members result{.in_group = members.size()};
-  for (const auto at : same_host_entries(client, members))
-    result.running.push_back(at->first);
-  return result;
-}
-
 void bury(pointer self, const caf::down_msg& down) {
   auto& state = self->state;
   auto known = state.tickets.find(down.source);
@@ -376,7 +368,6 @@ auto group_behavior(pointer self, caf::actor_clock::duration_type scan) {
     [=](const publish_group& request) { return publish(self, request.fresh); },
     [=](const remove_group_topic& request) { return remove_topic(self, request.topic); },
     [=](const get_group_summary& request) { return summarize(self, request.fresh); },
-    [=](const get_host_members& request) { return members_of_host(self, request.client); },
     [=](local_pop& wanted) { return pop(self, wanted); },
     [=](const local_settlement& request) { return settle_pops(self, request); },
     [=](expire_silent) {

@@ -33,7 +33,7 @@ caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted) {
 }
 
 member_lister::requests::behavior_type member_lister::behavior() const {
-  return checked_behavior<requests>([&state = state_](get_member_list) {
+  const auto list_all = [&state = state_](get_member_list) {
     if (state.listed.body) return state.listed;
     const auto& membership = state.machine.membership();
     std::vector<client_id> members;
@@ -42,7 +42,15 @@ member_lister::requests::behavior_type member_lister::behavior() const {
     if (!members.empty())
       state.listed.body = std::make_shared<const std::string>(remoting::members_body(members));
     return state.listed;
-  });
+  };
+  const auto list_host = [&state = state_](const get_host_members& request) {
+    const auto& members = state.machine.membership().members();
+    host_members result{.in_group = members.size()};
+    for (const auto at : same_host_entries(request.client, members))
+      result.running.push_back(at->first);
+    return result;
+  };
+  return checked_behavior<requests>(list_all, list_host);
 }
 
 void tell_members_changed(pointer self) {

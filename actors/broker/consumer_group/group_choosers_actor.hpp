@@ -3,6 +3,7 @@
 #include <caf/actor_cast.hpp>
 
 #include "actors/broker/consumer_group/consumer_group_state_actor.hpp"
+#include "actors/broker/shared/broadcast_members.hpp"
 #include "messages/choosing_members.hpp"
 
 namespace cafmq::consumers {
@@ -11,10 +12,11 @@ namespace cafmq::consumers {
 /// pulled.
 caf::result<chosen_queues> choose(pointer self, const choose_queues& wanted);
 
-/// Tells them among whom they share the queues. It runs in the group's actor.
+/// Tells them among whom they share the queues, and the broker which members of a host run. It runs
+/// in the group's actor.
 class member_lister {
 public:
-  using requests = typed_handle<member_list(get_member_list)>;
+  using requests = typed_handle<member_list(get_member_list), host_members(get_host_members)>;
 
   explicit member_lister(consumer_group_state& state) : state_(state) {}
 

@@ -57,6 +57,12 @@ bool has_audit_entry(const evidence& seen, audit_entry::kind what) {
   return std::ranges::count(seen.run.end.audit, what, &audit_entry::what) > 0;
 }
 
+/// Whether offsets can have reached all replicas, or the disk of a fixed master that stopped.
+bool has_safe_commits(const evidence& seen) {
+  return seen.of.controllers > 0 || stops_a_broker(seen.of)
+         || has_audit_entry(seen, audit_entry::kind::committed);
+}
+
 /// One row for each check, with the feature that it is about.
 std::vector<verdict> general_verdicts(const evidence& seen) {
   using sender = const sender_role&;
@@ -111,10 +117,7 @@ std::vector<verdict> general_verdicts(const evidence& seen) {
        seen, [](sender one) { return (one.in_order && one.message_groups == 0) || one.keys > 0; })},
     {filters_pass_what_they_should, std::ranges::any_of(seen.audiences, &audience::has_filter),
      producers},
-    {offsets_do_not_go_back,
-     of.controllers > 0 || stops_a_broker(of)
-       || has_audit_entry(seen, audit_entry::kind::committed),
-     traffic},
+    {offsets_do_not_go_back, has_safe_commits(seen), traffic},
     {acknowledged_pops_are_final, std::ranges::any_of(of.clients, uses_grpc), traffic},
   };
   std::vector<verdict> verdicts{everything_is_quiet(seen.run)};

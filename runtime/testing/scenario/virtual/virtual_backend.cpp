@@ -459,6 +459,19 @@ bool virtual_backend::has_damaged_copies() {
   });
 }
 
+namespace {
+
+/// A message that no listener can finish needs up to 20 invisible times, and can hold up the next.
+bool has_poison(const story& of) {
+  return std::ranges::any_of(of.clients, [](const client_role& client) {
+    const auto* role = std::get_if<member_role>(&client.does);
+    return role != nullptr
+           && (role->crashes_every > 0 || (role->rejects_every > 0 && !client.sdk.empty()));
+  });
+}
+
+} // namespace
+
 last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   const log::redirection logging{log_};
   last_look result;
@@ -467,13 +480,7 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   const bool skips = needs_skips(scenario_);
   settling so_far{now(), skips};
   const auto delay = skips ? 0ms : longest_delay(scenario_);
-  // A message that no listener can finish needs up to 20 invisible times, and can hold up the next.
-  const bool has_poison = std::ranges::any_of(scenario_.clients, [](const client_role& client) {
-    const auto* role = std::get_if<member_role>(&client.does);
-    return role != nullptr
-           && (role->crashes_every > 0 || (role->rejects_every > 0 && !client.sdk.empty()));
-  });
-  const auto deadline = now() + limit + delay + (has_poison ? 1h : 0h);
+  const auto deadline = now() + limit + delay + (has_poison(scenario_) ? 1h : 0h);
   const auto first_deadline = deadline - std::max<std::chrono::milliseconds>(limit - 5min, 0ms);
   // Only consumers that are working off a backlog get more than five minutes.
   const auto has_time = [&] {

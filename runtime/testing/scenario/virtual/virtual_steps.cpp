@@ -62,9 +62,8 @@ bool virtual_backend::admits(const step& what) {
 
 caf::error virtual_backend::carry_out(const step& what) {
   if (!admits(what)) return {};
-  // Before messages can expire.
   if (what.what == deed::stop && (needs_skips(scenario_) || has_step(scenario_, {deed::retain})))
-    for (const auto& broker : broker_names(scenario_))
+    for (const auto& broker : broker_names(scenario_)) // before messages can expire
       records_.note_progress(master_of(broker));
   if (has_trait(what.what, step_trait::by_operator) || simulated_operator::runs(what.what))
     return operate(what);
