@@ -11,7 +11,6 @@
 #include <mutex>
 #include <optional>
 #include <span>
-#include <sys/socket.h>
 #include <utility>
 #include <vector>
 
@@ -87,7 +86,7 @@ private:
 
 /// Also wakes a peer that waits.
 void hang_up(connection_pointer self) {
-  ::shutdown(basp_scribe::socket_of(self->state.socket), SHUT_RDWR);
+  abort_link(*self->state.scribe);
   self->quit();
 }
 
@@ -158,7 +157,9 @@ void grant_permits(connection_pointer self) {
 /// Reads on when there is room for what comes, and not before.
 void adjust_reading(connection_pointer self) {
   auto& state = self->state;
-  if (!state.memory.resize(state.cutter.waiting() + state.open_bytes + state.unread_bytes
+  const auto output_bytes =
+    state.unread_bytes == 0 ? 0 : std::max(state.unread_bytes, write_buffer_bytes(*state.scribe));
+  if (!state.memory.resize(state.cutter.waiting() + state.open_bytes + output_bytes
                            + state.read_bytes + state.heartbeat_bytes))
     return evict(self);
   grant_permits(self);

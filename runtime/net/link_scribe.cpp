@@ -11,6 +11,7 @@
 #include <string>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <utility>
 #include <vector>
 
@@ -103,6 +104,19 @@ public:
     if (!state_.writing) removed_from_loop(network::operation::write);
   }
 
+  /// CAF would keep the buffers until a write fails, and a busy loop polls only after many large
+  /// responses. A write that is discarded swaps the buffer in use for one byte, which fails later.
+  void abort() {
+    ::shutdown(fd(), SHUT_RDWR);
+    if (state_.writing) {
+      ack_writes(false);
+      wr_buf() = std::vector<char>(1);
+      discarding_policy nowhere;
+      handle_event_impl(network::operation::write, nowhere);
+    }
+    wr_buf() = std::vector<char>{};
+  }
+
 private:
   /// The loop reports a socket that is not read again in its next poll.
   void read_turn() {
@@ -184,6 +198,7 @@ public:
 
   link_transport& policy() { return stream_.policy(); }
   std::size_t bytes_being_written() { return stream_.bytes_being_written(); }
+  void abort() { stream_.abort(); }
 
   void configure_read(caf::io::receive_policy::config config) override {
     stream_.set_read_policy(config);
@@ -249,6 +264,16 @@ caf::io::scribe_ptr make_link_scribe(network::multiplexer& backend, network::nat
 std::size_t bytes_being_written(caf::io::scribe& link) {
   CAFMQ_EXPENSIVE_ASSERT(dynamic_cast<link_scribe*>(&link) != nullptr);
   return static_cast<link_scribe&>(link).bytes_being_written();
+}
+
+std::size_t write_buffer_bytes(caf::io::scribe& link) {
+  CAFMQ_EXPENSIVE_ASSERT(dynamic_cast<link_scribe*>(&link) != nullptr);
+  return static_cast<link_scribe&>(link).policy().largest_write;
+}
+
+void abort_link(caf::io::scribe& link) {
+  CAFMQ_EXPENSIVE_ASSERT(dynamic_cast<link_scribe*>(&link) != nullptr);
+  static_cast<link_scribe&>(link).abort();
 }
 
 bool has_unread_bytes(caf::io::scribe& link) {

@@ -29,6 +29,11 @@ caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_
 /// What `flush` has taken from the buffer and could not finish at once; 0: nothing.
 /// Pre: one of the functions above has made `link`.
 std::size_t bytes_being_written(caf::io::scribe& link);
+/// The size of the largest buffer since the link last had nothing to write. Its memory stays in use
+/// until then, however little of it is unwritten. Pre: likewise, with `writing::at_once`.
+std::size_t write_buffer_bytes(caf::io::scribe& link);
+/// Shuts the socket down in both directions, and frees what is unwritten. Pre: likewise.
+void abort_link(caf::io::scribe& link);
 /// Whether the last read has left bytes in the socket. Pre: likewise.
 bool has_unread_bytes(caf::io::scribe& link);
 

@@ -9,6 +9,7 @@ import http.client
 import json
 import re
 import resource
+import socket
 import ssl
 import struct
 import threading
@@ -225,6 +226,17 @@ class Checks:
             expect(sum(parts) > MIB, f"request {requests[0][0]} has returned no message")
         self.requests += len(requests)
 
+    def read_partly(self, request: tuple[int, Json], size: int, connections: int) -> None:
+        """Each connection stops reading within its response. The sockets take most of the rest, but the node keeps all of it."""
+        with contextlib.ExitStack() as stack:
+            for _ in range(connections):
+                connection, left = stack.enter_context(wire.connect(self.cluster, BROKER)), size
+                connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 128 * KIB)
+                with contextlib.suppress(ConnectionError, ssl.SSLError):  # the node may close it
+                    connection.sendall(wire.remoting_frame("tenant", *request))
+                    while left > 0 and (received := connection.recv(min(left, 64 * KIB))):
+                        left -= len(received)
+
     def many_readers(self) -> None:
         """Each kind of request asks for more than the node's memory in total."""
         self.cluster.cafmq("topic create scratch-large --queues 4")
@@ -253,6 +265,7 @@ class Checks:
         query = 12, large | {"key": "same", "maxNum": "64", "endTimestamp": str(1 << 62)}
         expect(11 * MIB < len(self.ask(client, *query)["body"]) < 16 * MIB, "a key query must fit a frame")
         self.read_all(BROKER, [query] * 100, 50)
+        self.read_partly(query, 7 * MIB, 50)
         receivers = [self.grpc() for _ in range(10)]
         for i in range(300):
             receivers[i % 10].headers["x-mq-client-id"] = f"receiver{i % 10}"
