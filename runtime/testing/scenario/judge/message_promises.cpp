@@ -30,6 +30,16 @@ bool is_still_selected(const evidence& seen, const audience& group, const messag
             });
 }
 
+/// Whether the master that made a reset at this time can have lacked the delivered record. Each
+/// replica deletes its own segments, so a later master may still have it.
+bool was_missed_by_reset(const evidence& seen, const seen_event& delivery, story_time at) {
+  if (delivery.queue == unknown) return false;
+  const auto& queue = seen.queue(delivery.queue);
+  return delivery.offset < queue.begin
+         || seen.replicas.master_at(queue.broker, at)
+              != seen.replicas.master_at(queue.broker, seen.run.healed);
+}
+
 } // namespace
 
 verdict replays_bring_everything_again(const evidence& seen) {
@@ -54,8 +64,7 @@ verdict replays_bring_everything_again(const evidence& seen) {
                  != static_cast<std::int32_t>(who))
           continue;
         // In a tier, an expired message can return until its object is deleted.
-        const bool may_be_gone =
-          has_any_tier || (event.queue != unknown && event.offset < seen.queue(event.queue).begin);
+        const bool may_be_gone = has_any_tier || was_missed_by_reset(seen, event, step.at);
         if (event.at >= step.at)
           again.insert(event.message);
         else if (may_be_gone
