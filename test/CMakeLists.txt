@@ -85,7 +85,7 @@ cafmq_test(runtime runtime/*.cpp)
 cafmq_test(web runtime/console/*.cpp runtime/cli/*.cpp runtime/metrics/metrics_text_test.cpp)
 # Not all of cafmq_cli: without optimization, the linker may take its main(), too.
 target_sources(tests_web PRIVATE ../runtime/cli/terminal/latency_recorder.cpp ../runtime/cli/terminal/message_source.cpp
-  ../runtime/cli/terminal/line_batcher.cpp)
+  ../runtime/cli/terminal/line_batcher.cpp ../runtime/cli/terminal/line_ranges.cpp)
 target_link_libraries(tests_web PUBLIC cafmq_web PkgConfig::httplib)
 set(consuming_files "*/consumer_matrix_test.cpp,*/consuming_test.cpp,*/lanes_test.cpp,*/orderly_test.cpp,*/popping_test.cpp")
 set(simulation_filter --source-file-exclude=${consuming_files},*/bit_flips_test.cpp)

@@ -9,21 +9,10 @@
 #include <string>
 
 #include "runtime/cli/terminal/line_printer.hpp"
+#include "runtime/cli/terminal/line_ranges.hpp"
 #include "runtime/client/producer.hpp"
 
 namespace cafmq::program {
-
-/// Line numbers. Neighbours share one entry, in whichever order they are added.
-class line_ranges {
-public:
-  void add(std::int64_t first, std::int64_t last);
-  bool empty() const { return last_by_first_.empty(); }
-  /// "3, 7-9"
-  std::string text() const;
-
-private:
-  std::map<std::int64_t, std::int64_t> last_by_first_;
-};
 
 /// What became of the sends: receipts as they come, counts at the end. Used by several threads.
 class send_receipts {

@@ -1,10 +1,10 @@
 #include <doctest/doctest.h>
 
-#include "runtime/cli/terminal/send_receipts.hpp"
+#include "runtime/cli/terminal/line_ranges.hpp"
 
-namespace cafmq::program::send_receipts_test {
+namespace cafmq::program::line_ranges_test {
 
-TEST_CASE("send_receipts: neighbouring lines share a range, in any order") {
+TEST_CASE("line_ranges: neighbouring lines share a range, in any order") {
   line_ranges lines;
   CHECK(lines.empty());
   lines.add(7, 9);
@@ -19,4 +19,4 @@ TEST_CASE("send_receipts: neighbouring lines share a range, in any order") {
   CHECK(lines.text() == "2-12");
 }
 
-} // namespace cafmq::program::send_receipts_test
+} // namespace cafmq::program::line_ranges_test
