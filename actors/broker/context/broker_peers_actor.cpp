@@ -151,7 +151,8 @@ void broker_peers::find_missing(
 }
 
 void broker_peers::check_not_missing(const topic_name& topic, const confirmation& then) {
-  if (broker_.config().namesrv_addr.empty()) return then({});
+  const auto server = name_server_(name_server_turn_);
+  if (!server) return then({}); // M3: a broker serves without name servers
   const auto on_error = [=, this](const caf::error& why) {
     if (reason_of(why) == error_reason::topic_unreachable) return then(why);
     if (code_of(why) == errc::topic_not_exist) return then({});
@@ -159,8 +160,6 @@ void broker_peers::check_not_missing(const topic_name& topic, const confirmation
     then(make_error(errc::system_busy, "a name server must say whether topic " + topic.value
                                          + " exists: " + sentence(why)));
   };
-  const auto server = name_server_(name_server_turn_);
-  if (!server) return on_error(make_error(errc::no_name_server));
   make_request(broker_.actor(), server, peer_request_limit, get_topic_route{topic})
     .then([=](const topic_route&) { then({}); }, on_error);
 }
