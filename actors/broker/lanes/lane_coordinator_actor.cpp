@@ -134,6 +134,10 @@ lane_coordinator::prepare_reset(const reset_offsets& request) {
   apply(request.group, [=]() mutable {
     if (lanes_to_replay().empty())
       promise.delegate(self->broker.handle(), request);
+    else if (state_of(self, *family)->has_ordered_handover)
+      promise.deliver(refusal(errc::no_permission,
+                              "it has not finished the ordered messages that its lanes have handed "
+                              "over; wait until its consumers have"));
     else
       promise.deliver(refusal(errc::service_not_available, "its lanes cannot be updated now"));
   });

@@ -207,11 +207,15 @@ void end_needless_handovers(lane_round& round, const topic_name& topic) {
     });
 }
 
+bool has_parent_retries(pointer self, const lane_round& round) {
+  const auto retries = retry_topic_of(round.family->parent);
+  return !has_finished_before(round.groups.at(round.family->parent), retries,
+                              self->broker.readable_ends(retries));
+}
+
 void retire_all_periods(pointer self, lane_round& round) {
   const auto& family = *round.family;
-  const auto retries = retry_topic_of(family.parent);
-  const bool has_retries = !has_finished_before(round.groups.at(family.parent), retries,
-                                                self->broker.readable_ends(retries));
+  const bool has_retries = has_parent_retries(self, round);
   for (auto* topics : {&round.history.topics, &round.history.retired})
     std::erase_if(*topics, [&](const auto& one) {
       const auto* topic = self->broker.find_topic(one.first);
@@ -238,7 +242,8 @@ void decide_lanes(pointer self, const round_pointer& round) {
     if (family.periods_of(topic).empty()) return add_topic(self, round, topic);
   if (!topics.empty()) return change_rules(self, round, topics);
   round->history.subscriptions = wanted_subscriptions(self, family, round->groups);
-  replay_lanes(round->history, round->seen->resets);
+  round->seen->has_ordered_handover = family.is_ordered && has_parent_retries(self, *round);
+  if (!round->seen->has_ordered_handover) replay_lanes(round->history, round->seen->resets);
   if (round->history != family.history) return store_history(self, round);
   for (auto& [topic, periods] : round->history.topics)
     periods.is_unread &= !round->seen->first_reads.contains(topic);

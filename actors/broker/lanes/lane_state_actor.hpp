@@ -39,6 +39,8 @@ struct family_state {
   std::set<topic_name> parent_reads;  ///< it may have passed messages of these
   std::set<topic_name> own_topics;    ///< whose first period no former master has known
   std::vector<queue_position> resets; ///< of the parent, which wait for the history
+  /// The parent has not finished what its lanes have handed over, and a reset would overtake that.
+  bool has_ordered_handover = false;
   std::map<local_queue, std::shared_ptr<lane_replay>> replays;
 
   bool has_round = false;
