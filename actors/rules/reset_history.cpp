@@ -97,7 +97,7 @@ pass_history passes_of(const observed_consumers& observed, const queue_position&
           && (history.skips_unknown_until == 0
               || history.skips_unknown_until < history.replayed_at)) {
         history.finished_in = history.replayed_at;
-        if (history.replayed_at > history.unknown_until) history.unknown_until = 0;
+        if (history.replayed_at >= history.unknown_until) history.unknown_until = 0;
       } else {
         history.unknown_until = std::max(history.unknown_until, one.at);
       }

@@ -24,11 +24,11 @@ struct recorded_group {
 
 TEST_CASE("reset_history: a reset back keeps what was finished, but not what was skipped") {
   recorded_group group;
-  group.reset(3, 5);
+  const auto forward = group.reset(3, 5);
   const auto back = group.reset(8, 1);
   group.reset(1, 10);
   for (const std::int64_t offset : {1, 2, 5, 7})
-    CHECK(group.at(offset).finished_in == 0);
+    CHECK(group.at(offset).finished_in == (offset < 5 ? 0 : forward));
   for (const std::int64_t offset : {0, 3, 4, 8})
     CHECK_FALSE(group.at(offset).finished_in);
   CHECK(group.at(0).replayed_at == 0);
@@ -38,7 +38,7 @@ TEST_CASE("reset_history: a reset back keeps what was finished, but not what was
   const auto again = group.reset(10, 0);
   group.reset(4, 0);
   CHECK(group.at(2).finished_in == again);
-  CHECK(group.at(5).finished_in == 0);
+  CHECK(group.at(5).finished_in == forward);
   forget_jumps(group.settings.observed, {"orders"});
   CHECK(group.settings.observed == observed_consumers{});
 }
