@@ -79,9 +79,7 @@ private:
     const auto id = unique_key_of(sent);
     if (id.empty()) return std::nullopt;
     if (may_be_in_repeat_index(contents_, batch_, now_))
-      if (auto found = first_match(
-            contents_.repeats.ids().find(repeat_hash(repeat_name::id, sent_topic_of(sent), id)),
-            sent))
+      if (auto found = first_match(contents_.repeats.ids().find(id_hash_of(sent)), sent))
         return found;
     // An attempt has stored neighbours, so the index is needed only where such a run can begin.
     if (!is_in_run_ || !needs_key_index(contents_, batch_, sent, now_)) return std::nullopt;
@@ -329,7 +327,7 @@ bool may_have_earlier_send(const store_contents& contents, const local_send& bat
   for_each_record(batch.drafts.span(), [&](const record_view& sent) {
     const auto topic = sent_topic_of(sent);
     is_old |= needs_key_index(contents, batch, sent, now);
-    if (checks_ids) ids.push_back(repeat_hash(repeat_name::id, topic, unique_key_of(sent)));
+    if (checks_ids) ids.push_back(id_hash_of(sent));
     if (!has_keys) return;
     const auto key = deduplication_key_in(sent.properties);
     keys.push_back(repeat_hash(repeat_name::key, topic, key));

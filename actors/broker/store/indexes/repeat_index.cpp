@@ -26,6 +26,12 @@ std::uint64_t repeat_hash(repeat_name name, std::string_view topic, std::string_
   return (hash(topic) + static_cast<std::uint64_t>(name)) * odd ^ hash(value);
 }
 
+std::uint64_t id_hash_of(const record_view& record) {
+  const auto id = find_property(record.properties, property::unique_key);
+  return repeat_hash(repeat_name::id, sent_topic_of(record), id)
+         + std::hash<std::string_view>{}(record.body);
+}
+
 void repeat_index::span_list::add(const record_view& record, wall_time_ms until) {
   const auto time = record.store_timestamp;
   auto next = spans_.end();
@@ -61,8 +67,7 @@ void repeat_index::add(const record_view& record) {
     add_key(record, time + std::chrono::milliseconds{mark.window}.count());
   if (!mark.expects_retry) return;
   const auto until = time + std::chrono::milliseconds{retry_window}.count();
-  const auto id = find_property(record.properties, property::unique_key);
-  ids_.add(repeat_hash(repeat_name::id, sent_topic_of(record), id), record.position, until, time);
+  ids_.add(id_hash_of(record), record.position, until, time);
   id_spans_.add(record, until);
   if (mark.sender_code == 0) late_attempts_until_ = until;
 }

@@ -17,13 +17,15 @@ class segmented_log;
 
 /// Under which name a record is found.
 enum class repeat_name : std::uint8_t {
-  id,       ///< its unique key, while a retry may come
+  id,       ///< its unique key and body, while a retry may come
   key,      ///< the deduplication key that it holds
   half_key, ///< that of a half message, which holds it only when it is committed
   recall,   ///< the timer that it recalls
   referral, ///< the key that another broker may hold
 };
 std::uint64_t repeat_hash(repeat_name name, std::string_view topic, std::string_view value);
+/// With the body, because an application can give many messages one id.
+std::uint64_t id_hash_of(const record_view& record);
 
 /// The records with a `repeat_mark` that still counts (decision 0050). It is in memory, and follows
 /// from the log alone, so each replica has it. Only the writer uses it.
