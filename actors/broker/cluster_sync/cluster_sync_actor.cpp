@@ -114,7 +114,7 @@ void publish_marks(pointer self) {
 void reset_term(pointer self) {
   auto& state = self->state;
   state.term = {{mark_now(self), self->clock().now()}};
-  if (state.parts.config.namesrv_addr.empty()) state.term.marks.set_names({}, mark_now(self));
+  if (state.parts.config.namesrv_addr.empty()) state.term.marks.set_alone();
   publish_marks(self);
 }
 

@@ -19,6 +19,11 @@ void sync_marks::set_names(const std::map<broker_name, std::chrono::milliseconds
   has_compared_ |= others_.empty();
 }
 
+void sync_marks::set_alone() {
+  set_names({}, listed_at_);
+  is_alone_ = true;
+}
+
 void sync_marks::complete(const std::set<broker_name>& responded, sync_mark round) {
   for (auto& [name, other] : others_)
     if (responded.contains(name))
@@ -33,6 +38,7 @@ peer_sync sync_marks::status(time_point now) const {
   peer_sync result{!has_compared_ && now < pending_until_};
   if (!has_names_ && result.is_pending)
     return {true, listed_at_.time, listed_at_.time, listed_at_.log_end};
+  if (!is_alone_) result.with_all = listed_at_.time; // a broker may have joined since
   for (const auto& [name, other] : others_) {
     result.with_all = std::min(result.with_all, other.known_at_least);
     if (other.is_silent) continue;
@@ -51,6 +57,9 @@ std::string sync_marks::problem(wall_time_ms time, std::chrono::milliseconds con
              + " does not respond and may have groups that this broker lacks, so newer messages "
                "do not expire here; start it, or run cafmq cluster forget "
              + name.value;
+  if (!is_alone_ && time - consumed_time.count() > listed_at_.time)
+    return "no name server has listed the cluster, whose other brokers may have groups that this "
+           "one lacks, so newer messages do not expire here; start a name server";
   return {};
 }
 

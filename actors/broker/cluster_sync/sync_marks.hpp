@@ -31,11 +31,14 @@ public:
 
   /// The other broker names of the cluster, each with how long it is missing; 0 if it is not.
   void set_names(const std::map<broker_name, std::chrono::milliseconds>& names, sync_mark round);
+  /// It has no name servers, so no other broker can appear.
+  void set_alone();
   /// This broker has applied what these had in that round.
   void complete(const std::set<broker_name>& responded, sync_mark round);
 
   peer_sync status(time_point now) const;
-  /// A sentence if a silent broker keeps consumed messages from expiring, else empty.
+  /// A sentence if a silent broker or name server keeps consumed messages from expiring, else
+  /// empty.
   std::string problem(wall_time_ms time, std::chrono::milliseconds consumed_time,
                       time_point now) const;
 
@@ -50,6 +53,7 @@ private:
   std::map<broker_name, other_broker> others_;
   sync_mark listed_at_; ///< the last round in which a name server listed the cluster
   bool has_names_ = false;
+  bool is_alone_ = false;
   bool has_compared_ = false; ///< with all, once
   time_point pending_until_{};
 };

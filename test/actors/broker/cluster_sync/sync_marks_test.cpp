@@ -16,7 +16,14 @@ TEST_CASE("sync marks: a single broker waits only for its name server") {
   CHECK(marks.status(start).limit_expiry(begin, 72h, 5) == 5);
   CHECK_FALSE(marks.status(start + sync_marks::patience).is_pending);
   marks.set_names({}, {begin + 1, {100}});
+  CHECK(marks.status(start).limit_expiry(begin + 72 * hour, 72h, 5) == begin + 72 * hour);
+  // Another broker may have joined since.
+  CHECK(marks.status(start).limit_expiry(2 * begin, 72h, 5) == begin + 1 + 72 * hour);
+  CHECK(marks.problem(2 * begin, 72h, start).starts_with("no name server has listed"));
+  SUBCASE("it is listed again") { marks.set_names({}, {2 * begin, {100}}); }
+  SUBCASE("it has no name server") { marks.set_alone(); }
   CHECK(marks.status(start).limit_expiry(2 * begin, 72h, 5) == 2 * begin);
+  CHECK(marks.problem(2 * begin, 72h, start).empty());
 }
 
 TEST_CASE("sync marks: nothing that is newer than the last comparison expires as consumed") {
