@@ -1,7 +1,9 @@
 #include "actors/broker/consumer_group/subscription_sets.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
+#include <tuple>
 
 #include "actors/rules/group_rules.hpp"
 #include "actors/rules/member_selection.hpp"
@@ -133,8 +135,31 @@ void subscription_sets::await(const client_id& client, time_point until) {
 
 void subscription_sets::inherit(const std::vector<subscription>& former, bool differed,
                                 time_point until) {
-  for (const auto& one : former)
-    count(inherited_.emplace_back(std::make_shared<const topic_selection>(one)), true);
+  std::set<std::tuple<topic_name, expression_type, std::string_view>> known;
+  std::set<topic_name> topics;
+  std::size_t bytes = 0;
+  for (const auto& one : inherited_) {
+    const auto& source = one->source();
+    known.emplace(source.topic, source.type, source.expression);
+    topics.insert(source.topic);
+    bytes += source.expression.size();
+  }
+  // Each heartbeat of a paused group's consumer comes here. Beyond the limit, `*` stands for it.
+  const auto selects_all_in = [&](const topic_name& topic) {
+    return known.contains({topic, expression_type::tag, "*"});
+  };
+  for (const auto& one : former) {
+    if (known.contains({one.topic, one.type, one.expression})) continue;
+    const bool is_wide =
+      !differed && (bytes += one.expression.size()) > awaited_expression_bytes_max;
+    if (!differed
+        && (inherited_.size() >= awaited_topics_max || (is_wide && selects_all_in(one.topic))))
+      continue;
+    has_inherited_difference_ |= topics.contains(one.topic);
+    count(inherited_.emplace_back(
+            std::make_shared<const topic_selection>(is_wide ? subscription{one.topic} : one)),
+          true);
+  }
   inherited_until_ = until;
   has_inherited_difference_ |= differed;
   refresh();

@@ -9,8 +9,10 @@
 #include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/change_text.hpp"
 #include "actors/rules/lite_rules.hpp"
+#include "actors/rules/member_selection.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/offset_removal.hpp"
+#include "actors/rules/queue_allocation.hpp"
 #include "actors/support/behavior_actor.hpp"
 #include "messages/local_join.hpp"
 
@@ -26,6 +28,19 @@ void inherit_from_peer(consumer_groups& groups, const broker_context& broker,
   if (!may_exist) return;
   groups.with_group(request.group, [&broker, request](const auto& actor) {
     if (actor) broker.send(*actor, inherit_subscriptions{request.selections, true});
+  });
+}
+
+/// A consumer of a paused group is refused, and joins only with a later heartbeat. Until then the
+/// others must not pass what it selects.
+void expect_refused(consumer_groups& groups, const broker_context& broker,
+                    const join_consumer_group& refused) {
+  if (refused.model == message_model::broadcasting || !has_a_say(refused.sharing)) return;
+  inherit_subscriptions expected;
+  for (const auto& one : refused.subscriptions)
+    if (!is_retry_topic(one.topic)) expected.subscriptions.push_back(canonical(one));
+  groups.with_group(refused.group, [&broker, expected](const auto& actor) {
+    if (actor) broker.send(*actor, expected);
   });
 }
 
@@ -95,7 +110,11 @@ caf::result<group_joined> consumer_groups::join(const join_consumer_group& reque
   const auto* settings = catalog_.find(request.group);
   if (auto refused = check_join(broker_.config(), settings, request)) {
     // The consumer will get the messages of this time, so they must stay.
-    if (settings != nullptr && !check_join_request(settings, request)) note_subscriptions(request);
+    if (settings != nullptr && !check_join_request(settings, request)) {
+      const bool is_paused = !settings->consume_enable;
+      note_subscriptions(request);
+      if (is_paused) expect_refused(*this, broker_, request);
+    }
     return refused;
   }
   if (auto refused =
