@@ -136,6 +136,20 @@ std::vector<broker_name> site_table::uncopied_names(time_point now) const {
   return result;
 }
 
+std::vector<missing_broker> site_table::moving_replicas(time_point now) const {
+  const auto since_promotion =
+    std::chrono::duration_cast<std::chrono::milliseconds>(now - promoted_at_.value_or(now));
+  std::vector<missing_broker> result;
+  for (const auto& one : own_site(now))
+    if (!one.site.empty() && generation_ > 0 && (!one.role.is_active || is_running(one)))
+      result.push_back({{},
+                        one.broker,
+                        one.member,
+                        one.address,
+                        std::max<std::int64_t>(one.silent_ms, since_promotion.count())});
+  return result;
+}
+
 std::string site_table::obstacle(time_point now) const {
   auto replicas = own_site(now);
   std::erase_if(replicas, [](const site_replica& one) { return one.site.empty(); });

@@ -7,6 +7,7 @@
 #include <string>
 #include <tuple>
 
+#include "messages/admin/cluster_info.hpp"
 #include "messages/sites.hpp"
 
 namespace cafmq {
@@ -51,6 +52,9 @@ public:
   site_listing listing(const broker_name& broker, time_point now) const;
   /// For the other site: each broker name that none of its replicas copies.
   std::vector<broker_name> uncopied_names(time_point now) const;
+  /// The replicas that a move has not made active yet, or that may still lack their master. Their
+  /// cluster is not known.
+  std::vector<missing_broker> moving_replicas(time_point now) const;
 
   /// Why clients should use the other site; empty: this one is active, or the only one.
   std::string obstacle(time_point now) const;

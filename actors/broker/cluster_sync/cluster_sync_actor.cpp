@@ -446,8 +446,13 @@ std::map<broker_name, std::chrono::milliseconds> missing_times(const std::set<br
   std::map<broker_name, std::chrono::milliseconds> result;
   for (const auto& name : names)
     result.try_emplace(name);
+  // A name that has never had a master in this site is listed with its other replicas.
+  std::set<broker_name> unmastered = names;
+  for (const auto& one : cluster.brokers)
+    unmastered.erase(one.broker);
   for (const auto& one : cluster.missing)
-    if (names.contains(one.broker) && one.broker_id == 0)
+    if (const bool is_first = unmastered.erase(one.broker) > 0;
+        names.contains(one.broker) && (one.broker_id == 0 || is_first))
       result[one.broker] = std::chrono::milliseconds{one.missing_ms};
   return result;
 }

@@ -29,6 +29,23 @@ TEST_CASE("site_table: a standby sends clients on, until its site has masters") 
   CHECK(table.obstacle(start + 2s).empty());
 }
 
+TEST_CASE("site_table: the replicas of a move are known before they register") {
+  site_table table{1h};
+  auto first = learner("west", 1), second = learner("west", 1);
+  second.broker = {"broker-b"};
+  table.hear({first}, start);
+  table.hear({second}, start);
+  CHECK(table.moving_replicas(start).empty());
+  first.role = {1, true};
+  table.hear({first}, start + 1s);
+  CHECK(table.moving_replicas(start + 2s).size() == 2);
+  // One that has been active is in the roster, or was drained.
+  const auto later = table.moving_replicas(start + 10min);
+  REQUIRE(later.size() == 1);
+  CHECK(later[0].broker == second.broker);
+  CHECK(later[0].missing_ms == 600'000);
+}
+
 TEST_CASE("site_table: a learner without a site stops no client, and is forgotten only if silent") {
   site_table table{1h};
   table.hear({learner("", 4)}, start);
