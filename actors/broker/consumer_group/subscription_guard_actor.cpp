@@ -22,6 +22,13 @@ constexpr std::chrono::seconds takeover_return_time{60};
 /// Java's client waits 3 s for the response to a heartbeat.
 constexpr std::chrono::milliseconds selections_wait_max{1'500};
 
+store_selections to_store(const group_name& group, const subscription_sets& sets) {
+  store_selections result{group, sets.selections()};
+  if (const auto* common = sets.common(); common != nullptr && !sets.differ())
+    result.common = *common;
+  return result;
+}
+
 } // namespace
 
 subscription_guard::requests::behavior_type subscription_guard::behavior() const {
@@ -47,8 +54,7 @@ bool subscription_guard::apply_changes() const {
   auto& state = self_->state;
   auto& sets = state.machine.subscribers();
   if (!sets.take_change()) return false;
-  make_request(self_, state.parts.host, caf::infinite,
-               store_selections{state.parts.group, sets.selections()})
+  make_request(self_, state.parts.host, caf::infinite, to_store(state.parts.group, sets))
     .then([](const metadata_saved&) {}, [](const caf::error&) {});
   if (!sets.differ()) state.queues.forget_stops();
   state.progress.outdate();
@@ -74,9 +80,8 @@ void subscription_guard::end_outdated_pops(const join_consumer_group& member) co
 void subscription_guard::await_stored(const std::function<void()>& done) const {
   const auto& state = self_->state;
   const auto finish = [done](const caf::error&) { done(); };
-  make_request(
-    self_, state.parts.host, caf::infinite,
-    store_selections{state.parts.group, state.machine.membership().wishes().selections()})
+  make_request(self_, state.parts.host, caf::infinite,
+               to_store(state.parts.group, state.machine.membership().wishes()))
     .then([self = self_,
            finish](const metadata_saved&) { await_grants(self, finish, selections_wait_max); },
           finish);

@@ -146,7 +146,8 @@ private:
   // observed_consumers_actor.cpp
   void store_observed(const group_name& group, const observed_consumers& observed);
   void when_known(const group_name& group, const std::function<void(const group_settings&)>& then);
-  void note_subscriptions(const join_consumer_group& joined);
+  void note_subscriptions(const join_consumer_group& joined, bool is_admitted);
+  void save_selections(const store_selections& request);
   void save_filters(const group_name& group);
   void take_jumps(const group_jumped& notification);
 

@@ -82,11 +82,7 @@ consumer_groups::requests::behavior_type consumer_groups::behavior() {
       if (request.is_from_peer)
         inherit_from_peer(*this, broker_, catalog_, request);
       else
-        when_known(request.group, [=, this](const group_settings& known) {
-          auto observed = known.observed;
-          observed.selections = request.selections;
-          if (observed != known.observed) store_observed(request.group, observed);
-        });
+        save_selections(request);
       return metadata_saved{};
     },
     [this](const filters_due& due) { save_filters(due.group); },
@@ -112,7 +108,7 @@ caf::result<group_joined> consumer_groups::join(const join_consumer_group& reque
     // The consumer will get the messages of this time, so they must stay.
     if (settings != nullptr && !check_join_request(settings, request)) {
       const bool is_paused = !settings->consume_enable;
-      note_subscriptions(request);
+      note_subscriptions(request, false);
       if (is_paused) expect_refused(*this, broker_, request);
     }
     return refused;
@@ -126,7 +122,7 @@ caf::result<group_joined> consumer_groups::join(const join_consumer_group& reque
   const auto entry = entries_.find(request.group);
   const bool has_entry = entry != entries_.end();
   if (has_entry) entry->second.was_joined = true;
-  note_subscriptions(request);
+  note_subscriptions(request, true);
   if (has_entry) broadcasts_.note_join(request, sender);
   return result;
 }

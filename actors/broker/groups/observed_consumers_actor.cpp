@@ -61,7 +61,7 @@ void consumer_groups::note_ordered_consumer(const group_name& group,
   });
 }
 
-void consumer_groups::note_subscriptions(const join_consumer_group& joined) {
+void consumer_groups::note_subscriptions(const join_consumer_group& joined, bool is_admitted) {
   if ((has_a_say(joined.sharing) || joined.model == message_model::broadcasting)
       && !is_tools_group(joined.group))
     when_known(joined.group, [=, this](const group_settings& known) {
@@ -74,7 +74,9 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined) {
       });
       if (merge_start(observed.start, added)) store_observed(joined.group, observed);
     });
-  const auto note = [this, group = joined.group,
+  const bool is_compared =
+    is_admitted && has_a_say(joined.sharing) && joined.model != message_model::broadcasting;
+  const auto note = [this, is_compared, group = joined.group,
                      wanted = joined.subscriptions](const group_settings& known) {
     const auto found = entries_.find(group);
     if (found == entries_.end()) return;
@@ -83,6 +85,8 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined) {
     auto filters = filters_after(before, wanted);
     if (filters == before) return;
     const bool is_scheduled = std::exchange(entry.unsaved_filters, std::move(filters)).has_value();
+    // While members agree, the next master has only these to tell what they select.
+    if (is_compared && known.observed.selections.empty()) return save_filters(group);
     // Members that disagree would cause a write with each heartbeat.
     constexpr std::chrono::seconds filter_store_interval{10};
     const auto earliest = broker_.now() - filter_store_interval;
@@ -99,6 +103,19 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined) {
   else if (catalog_.find(joined.group) != nullptr
            || !filters_after({}, joined.subscriptions).empty())
     when_known(joined.group, note);
+}
+
+void consumer_groups::save_selections(const store_selections& request) {
+  when_known(request.group, [=, this](const group_settings& known) {
+    auto observed = known.observed;
+    observed.selections = request.selections;
+    if (const auto found = entries_.find(request.group);
+        found != entries_.end() && !request.common.empty()) {
+      observed.filters = filters_after(filters_of(request.group, observed.filters), request.common);
+      found->second.unsaved_filters.reset();
+    }
+    if (observed != known.observed) store_observed(request.group, observed);
+  });
 }
 
 void consumer_groups::save_filters(const group_name& group) {

@@ -71,6 +71,8 @@ struct store_selections {
   std::vector<subscription> selections;
   /// Another broker has them. They count as inherited, since their members may not have come yet.
   bool is_from_peer = false;
+  /// Without selections, what all members subscribe to. It replaces them in the same write.
+  std::vector<subscription> common{};
 };
 
 // To a group, about members that subscribe to different messages.
