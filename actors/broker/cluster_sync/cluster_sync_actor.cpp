@@ -181,10 +181,15 @@ void note_removed_groups(pointer self, const broker_definitions& next) {
   const auto topics_in = [](const std::string& json) {
     return decode_group_settings(json).observed.start.topics.size();
   };
+  // The definitions omit a group with default settings, such as this one after its last lane.
+  const auto is_only_a_parent = [](const std::string& json) {
+    auto settings = decode_group_settings(json);
+    return !std::exchange(settings.lane_history, {}).empty() && settings == group_settings{};
+  };
   for (const auto& [group, json] : self->state.own.groups)
     if (const auto now = next.groups.find(group);
-        now == next.groups.end()
-        || (now->second != json && topics_in(now->second) < topics_in(json)))
+        now == next.groups.end() ? !is_only_a_parent(json)
+                                 : now->second != json && topics_in(now->second) < topics_in(json))
       self->state.term.removed[group] = self->clock().now() + one_deletion;
 }
 
