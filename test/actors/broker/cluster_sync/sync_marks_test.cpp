@@ -32,6 +32,7 @@ TEST_CASE("sync marks: nothing that is newer than the last comparison expires as
   marks.complete({{"b"}}, {begin + 1, {110}});
   CHECK(marks.status(start).is_pending);
   CHECK(marks.status(start).log_end.value == 100);
+  marks.set_names({{{"b"}, 0ms}, {{"c"}, 0ms}}, {begin + 2, {120}});
   marks.complete({{"b"}, {"c"}}, {begin + 2, {120}});
   CHECK_FALSE(marks.status(start).is_pending);
 
