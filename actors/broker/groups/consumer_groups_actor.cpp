@@ -66,6 +66,7 @@ void consumer_groups::release_name(const group_name& group) {
   entry.has_producers = false;
   if (entry.consumers || entry.is_loading || entry.is_closed) return;
   broadcasts_.forget(group);
+  filters_.forget(group);
   entries_.erase(found);
 }
 
@@ -320,6 +321,7 @@ void consumer_groups::end(const caf::error& why) {
     if (entry.consumers) broker_.end_child(entry.consumers);
   }
   entries_.clear();
+  filters_.clear();
   by_actor_.clear();
   loading_.clear();
   used_ = {};

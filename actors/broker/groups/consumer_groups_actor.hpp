@@ -10,6 +10,7 @@
 
 #include "actors/broker/groups/broadcast_tracker_actor.hpp"
 #include "actors/broker/groups/group_catalog_actor.hpp"
+#include "actors/broker/groups/member_filters_actor.hpp"
 #include "actors/broker/groups/used_topics.hpp"
 #include "actors/broker/protocol/clock_messages.hpp"
 #include "actors/broker/protocol/lock_delay.hpp"
@@ -19,11 +20,6 @@
 #include "messages/message_carrier.hpp"
 
 namespace cafmq {
-
-/// From the broker to itself: store the filters of the group's last member.
-struct filters_due {
-  group_name group;
-};
 
 /// The actors of a broker's consumer groups: it starts them when they are needed, checks their
 /// requests, and ends them for a deletion or a change of the role. It runs in the broker's actor.
@@ -44,7 +40,8 @@ public:
   consumer_groups(const broker_context& broker, const group_ports& ports, group_catalog& catalog,
                   broadcast_tracker& broadcasts, group_listener on_listed)
       : broker_(broker), ports_(ports), catalog_(catalog), broadcasts_(broadcasts),
-        on_listed_(std::move(on_listed)) {}
+        filters_(broker, catalog, std::bind_front(&consumer_groups::store_observed, this),
+                 std::move(on_listed)) {}
   consumer_groups(const consumer_groups&) = delete;
   consumer_groups& operator=(const consumer_groups&) = delete;
 
@@ -72,9 +69,7 @@ public:
   /// invalidates pointers to the group's settings.
   void note_ordered_consumer(const group_name& group,
                              bool observed_consumers::*kind = &observed_consumers::is_ordered);
-  /// The filters of the group's last member, or else `stored`.
-  const std::vector<subscription>& filters_of(const group_name& group,
-                                              const std::vector<subscription>& stored) const;
+  const member_filters& filters() const { return filters_; }
   /// The topic was deleted here: all groups forget their offsets in it.
   void forget_offsets_in(const topic_name& topic);
   /// Gives the groups of a topic offset 0 in the queues that are added to it, and then calls
@@ -102,9 +97,7 @@ private:
   struct group_entry {
     consumer_group_handle consumers; ///< null: none yet, or it died
     bool has_producers = false;      ///< as in `reserve_name`
-    std::optional<caf::actor_clock::time_point> filters_stored{};
-    std::optional<std::vector<subscription>> unsaved_filters{}; ///< until `filters_due`
-    bool was_joined = false;                                    ///< so `consumers` may have members
+    bool was_joined = false;         ///< so `consumers` may have members
     bool is_loading = false;
     bool is_closed = false;        ///< it is being deleted: nothing new reaches it
     std::function<void()> ended{}; ///< the deletion goes on when `consumers` has ended
@@ -147,8 +140,6 @@ private:
   void store_observed(const group_name& group, const observed_consumers& observed);
   void when_known(const group_name& group, const std::function<void(const group_settings&)>& then);
   void note_subscriptions(const join_consumer_group& joined, bool is_admitted);
-  void save_selections(const store_selections& request);
-  void save_filters(const group_name& group);
   void take_jumps(const group_jumped& notification);
 
   // group_deletion_actor.cpp
@@ -166,7 +157,7 @@ private:
   const group_ports& ports_;
   group_catalog& catalog_;
   broadcast_tracker& broadcasts_;
-  group_listener on_listed_;
+  member_filters filters_;                         ///< only of `entries_`
   std::map<group_name, group_entry> entries_;      ///< groups with actors, or about to have
   std::map<caf::actor_addr, group_name> by_actor_; ///< the monitored actors of `entries_`
   std::set<group_name> loading_; ///< the entries whose stored topics are not in `used_` yet
@@ -196,5 +187,3 @@ caf::result<Reply> consumer_groups::pass(const Request& request, Forward forward
 }
 
 } // namespace cafmq
-
-CAFMQ_LOCAL_MESSAGE(cafmq::filters_due)

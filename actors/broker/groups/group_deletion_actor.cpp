@@ -87,6 +87,7 @@ void consumer_groups::drop(const delete_group& request, deletion_promise promise
       [=, this](const metadata_saved&) mutable {
         const bool was_known = catalog_.remove(group, keeps_offsets);
         broadcasts_.forget(group);
+        filters_.forget(group);
         if (entries_[group].has_producers)
           entries_[group].is_closed = false;
         else

@@ -85,7 +85,7 @@ std::optional<lag_group_facts> group_reports::facts_of(const group_name& group) 
   const auto* settings = broker_.settings_of(group);
   if (settings == nullptr) return std::nullopt;
   const auto family = ports_.lanes().family_of(group);
-  return lag_group_facts{consumers_.filters_of(group, settings->observed.filters), family,
+  return lag_group_facts{consumers_.filters().of(group, settings->observed.filters), family,
                          !settings->consume_enable};
 }
 

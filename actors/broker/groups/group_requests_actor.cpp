@@ -82,10 +82,12 @@ consumer_groups::requests::behavior_type consumer_groups::behavior() {
       if (request.is_from_peer)
         inherit_from_peer(*this, broker_, catalog_, request);
       else
-        save_selections(request);
+        when_known(request.group, [=, this](const group_settings& known) {
+          filters_.save_selections(request, known.observed);
+        });
       return metadata_saved{};
     },
-    [this](const filters_due& due) { save_filters(due.group); },
+    [this](const filters_due& due) { filters_.save(due.group); },
     [this](const unlisted_topic_claimed& by) { used_.add_all(by.group); },
     [this](const merge_progress& theirs) { merge(theirs); },
     [this](delay_locks delay) { locks_from_ = broker_.now() + delay.time; },

@@ -78,21 +78,7 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined, bool
     is_admitted && has_a_say(joined.sharing) && joined.model != message_model::broadcasting;
   const auto note = [this, is_compared, group = joined.group,
                      wanted = joined.subscriptions](const group_settings& known) {
-    const auto found = entries_.find(group);
-    if (found == entries_.end()) return;
-    auto& entry = found->second;
-    const auto& before = entry.unsaved_filters ? *entry.unsaved_filters : known.observed.filters;
-    auto filters = filters_after(before, wanted);
-    if (filters == before) return;
-    const bool is_scheduled = std::exchange(entry.unsaved_filters, std::move(filters)).has_value();
-    // While members agree, the next master has only these to tell what they select.
-    if (is_compared && known.observed.selections.empty()) return save_filters(group);
-    // Members that disagree would cause a write with each heartbeat.
-    constexpr std::chrono::seconds filter_store_interval{10};
-    const auto earliest = broker_.now() - filter_store_interval;
-    if (!entry.filters_stored || *entry.filters_stored <= earliest) return save_filters(group);
-    if (!is_scheduled) broker_.remind(*entry.filters_stored - earliest, filters_due{group});
-    on_listed_(std::set{group});
+    if (entries_.contains(group)) filters_.note(group, known.observed, wanted, is_compared);
   };
   const auto entry = entries_.find(joined.group);
   if (catalog_.find(joined.group) != nullptr && entry != entries_.end() && entry->second.is_loading
@@ -103,39 +89,6 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined, bool
   else if (catalog_.find(joined.group) != nullptr
            || !filters_after({}, joined.subscriptions).empty())
     when_known(joined.group, note);
-}
-
-void consumer_groups::save_selections(const store_selections& request) {
-  when_known(request.group, [=, this](const group_settings& known) {
-    auto observed = known.observed;
-    observed.selections = request.selections;
-    if (const auto found = entries_.find(request.group);
-        found != entries_.end() && !request.common.empty()) {
-      observed.filters = filters_after(filters_of(request.group, observed.filters), request.common);
-      found->second.unsaved_filters.reset();
-    }
-    if (observed != known.observed) store_observed(request.group, observed);
-  });
-}
-
-void consumer_groups::save_filters(const group_name& group) {
-  const auto* known = catalog_.find(group);
-  const auto found = entries_.find(group);
-  if (found == entries_.end()) return;
-  auto filters = std::exchange(found->second.unsaved_filters, std::nullopt);
-  if (known == nullptr || !filters) return;
-  found->second.filters_stored = broker_.now();
-  auto observed = known->observed;
-  observed.filters = std::move(*filters);
-  store_observed(group, observed);
-}
-
-const std::vector<subscription>&
-consumer_groups::filters_of(const group_name& group,
-                            const std::vector<subscription>& stored) const {
-  const auto found = entries_.find(group);
-  return found != entries_.end() && found->second.unsaved_filters ? *found->second.unsaved_filters
-                                                                  : stored;
 }
 
 void consumer_groups::take_jumps(const group_jumped& notification) {
