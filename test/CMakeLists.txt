@@ -69,7 +69,7 @@ function(cafmq_test name)
   target_link_libraries(tests_${name} PUBLIC cafmq_test_support)
   add_executable(test_${name})
   target_link_libraries(test_${name} PRIVATE tests_${name})
-  cafmq_add_suite(${name} test_${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged,regressions ${${name}_filter})
+  cafmq_add_suite(${name} test_${name} $<TARGET_FILE:test_${name}> --test-suite-exclude=privileged,regressions* ${${name}_filter})
 endfunction()
 
 cafmq_test(messages messages/*.cpp)
@@ -94,7 +94,9 @@ cafmq_add_suite(simulation_consuming test_simulation $<TARGET_FILE:test_simulati
 cafmq_add_suite(simulation_bit_flips test_simulation $<TARGET_FILE:test_simulation> --source-file=*/bit_flips_test.cpp)
 # The scenarios that the explorer has found take as long as the rest of the simulation, so they run beside it.
 cafmq_add_suite(simulation_regressions test_simulation $<TARGET_FILE:test_simulation> --test-suite=regressions)
-set_tests_properties(simulation_consuming simulation_bit_flips simulation_regressions PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
+cafmq_add_suite(simulation_regressions_seed_1 test_simulation $<TARGET_FILE:test_simulation> --test-suite=regressions_seed_1)
+set_tests_properties(simulation_consuming simulation_bit_flips simulation_regressions simulation_regressions_seed_1
+                     PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 
 # The longest real-time suite has two parts. Nodes have the threads of eight cores, and a sample runs again with the one loop of two.
 set(replication_files "*/replication_test.cpp,*/rolling_restart_test.cpp")

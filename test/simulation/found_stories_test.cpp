@@ -11,9 +11,10 @@
 
 using namespace cafmq::scenario;
 
+namespace found_stories_test {
+
 /// Each file is named after its story and the seed that has found the fault: NAME-SEED.json.
-TEST_CASE("found stories: faults that exploring has found do not come back"
-          * doctest::test_suite("regressions")) {
+void play_all(bool with_own_seed) {
   int played = 0;
   const auto folder = std::filesystem::path{cafmq::test::folder} / "simulation/found";
   for (const auto& entry : std::filesystem::directory_iterator{folder}) {
@@ -22,14 +23,24 @@ TEST_CASE("found stories: faults that exploring has found do not come back"
     std::ifstream in{entry.path()};
     const auto read = read_story(std::string{std::istreambuf_iterator<char>{in}, {}}, name);
     REQUIRE(cafmq::to_lines(read.faults) == "");
-    for (const auto seed : {std::stoull(name.substr(name.rfind('-') + 1)), 1ULL}) {
-      const auto on = make_virtual_backend(seed);
-      const auto result = play(read.what, *on);
-      REQUIRE_MESSAGE(result, cafmq::sentence(result ? caf::error{} : result.error()));
-      for (const auto& one : result->verdicts)
-        CHECK_MESSAGE(one.is_kept, one.promise, ": ", one.detail);
-    }
+    const auto seed = with_own_seed ? std::stoull(name.substr(name.rfind('-') + 1)) : 1;
+    const auto on = make_virtual_backend(seed);
+    const auto result = play(read.what, *on);
+    REQUIRE_MESSAGE(result, cafmq::sentence(result ? caf::error{} : result.error()));
+    for (const auto& one : result->verdicts)
+      CHECK_MESSAGE(one.is_kept, one.promise, ": ", one.detail);
     ++played;
   }
   CHECK(played >= 155);
 }
+
+TEST_CASE("found stories: faults that exploring has found do not come back"
+          * doctest::test_suite("regressions")) {
+  play_all(true);
+}
+
+TEST_CASE("found stories: they also pass with seed 1" * doctest::test_suite("regressions_seed_1")) {
+  play_all(false);
+}
+
+} // namespace found_stories_test
