@@ -107,7 +107,7 @@ struct popped_state {
     bool is_reading_again = false;
     bool is_changed = false;     ///< since the last `commit_pops`
     std::uint64_t empty_for = 0; ///< there was nothing new when this pop came
-    /// The broker does not let reads wait for news (longPollingEnable): the next one is then.
+    /// The last read did not wait for news (longPollingEnable, or a hold): the next one is then.
     popped_queue::time_point rests_until{};
     unsaved_pops unsaved{};
 

@@ -217,11 +217,13 @@ void read_new(pointer self, const local_queue& queue, popped_state::one_queue& o
   const auto number = pops.last_number;
   read(self, queue, pull, [=](popped_state::one_queue& mine, const pulled_messages* found) {
     mine.reads = reading::nothing;
+    mine.rests_until = {};
     if (found == nullptr || has_other_filter(self->state.pops, pull)) return;
     mine.content().take_new(*wanted, *found, self->clock().now());
     if (found->status == pull_status::found || found->next < found->max) return;
     mine.empty_for = number;
-    if (pull.suspend.count() > 0) mine.rests_until = now + std::min(pull.suspend, short_polling);
+    if (const auto end = now + std::min(pull.suspend, short_polling); end > self->clock().now())
+      mine.rests_until = end;
   });
 }
 

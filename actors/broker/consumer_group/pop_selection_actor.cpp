@@ -118,7 +118,9 @@ bool may_have_more(const consumer_group_state& state, const local_queue& queue,
                    const popped_state::one_queue& of, std::uint64_t pop_number) {
   if (is_being_read(of) || of.content().next_again()) return true;
   const auto unread = of.content().next_new();
-  return unread && of.empty_for < pop_number && unread->from < state.parts.bounds(queue).max;
+  const bool is_unwatched =
+    of.empty_for < pop_number || of.rests_until != popped_queue::time_point{};
+  return unread && is_unwatched && unread->from < state.parts.bounds(queue).max;
 }
 
 enum class pop_attempt : std::uint8_t { answered, nothing_there, has_to_wait };
