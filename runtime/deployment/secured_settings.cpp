@@ -147,6 +147,9 @@ std::string settings_text(const settings& values) {
         std::visit([&](const auto& one) { section[std::string{field.key}] = one; },
                    field.get(values));
   }
+  // Its default depends on controllerAddr, which may be added later.
+  if (values.has("broker") && values.broker.broker_role != broker_role_type::automatic)
+    file["broker"]["brokerRole"] = to_text(find_field("broker", "brokerRole")->get(values));
   return file.dump(2) + "\n";
 }
 
