@@ -104,3 +104,11 @@ def test_programs_and_built_in_clients_share_one_ledger(tmp_path):
     assert detail(result, "nothing acknowledged is lost") == "50 acknowledged"
     assert detail(result, "all that is stored is consumed") == "150 consumed"
     assert detail(result, "audit catches up") == "lag 0, 0 dead letters"
+
+
+def test_a_program_that_starts_during_an_outage_has_a_pause(tmp_path):
+    shop = program('until "$0" produce orders --count 1; do sleep 0.1; done')
+    steps = [{"at": "1s", "kill": "broker-a", "for": "4s"}, {"at": "2s", "start": "shop"}]
+    result = real(write(tmp_path, **ONE_BROKER | {"lasts": "8s"}, clients={"shop": shop}, steps=steps,
+                        expect={"shop": {"pauseAtMost": "2s"}}))
+    assert list(failures(result)) == ["shop waits at most 2 s for an acknowledgement"]

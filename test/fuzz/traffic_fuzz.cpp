@@ -24,8 +24,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const story scenario;
   const auto timeline = timeline_of(reader.calls(), {}, {});
   const program_sends sends{scenario, timeline, {}};
-  observed_traffic observed{.pauses = longest_pauses(timeline, {}, {})};
   chronicle run;
+  observed_traffic observed{.pauses = longest_pauses(timeline, {}, {}, {scenario, run})};
   sends.add_to(observed, run);
   program_deliveries{scenario, timeline, {}}.add_to(
     observed, run, [&](const wire_message& one) { return sends.name_of(one); });

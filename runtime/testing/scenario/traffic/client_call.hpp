@@ -38,6 +38,7 @@ struct client_call {
     acknowledge,
     postpone,     ///< a popped message, which has failed unless it is acknowledged later
     give_back,    ///< for a retry, or as a dead letter
+    connected,    ///< no request: the first bytes of a connection
     disconnected, ///< no request: a node has closed a connection that had carried sends
   };
   enum class result : std::uint8_t { none, succeeded, refused, in_doubt };

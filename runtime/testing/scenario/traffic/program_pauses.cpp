@@ -12,8 +12,14 @@ namespace {
 
 class pause_meter {
 public:
+  pause_meter(std::string_view program, const disturbances& faults)
+      : program_{program}, faults_(faults) {}
+
+  void connect(story_time at) { connected_ = connected_.value_or(at); }
+
   void send(const client_call& call, story_time born, story_time at) {
-    // The first send of a process also waits for connections, which is no pause.
+    if (!has_sent_) since_ = blocked_since(at);
+    // Without a fault, the wait of a process for its first connections is no pause.
     const auto begun =
       std::clamp(call.born == 0 || !has_sent_ ? at : born, std::min(idle_since_, at), at);
     if (!since_ && has_sent_) rests_.push_back(begun - idle_since_);
@@ -41,10 +47,15 @@ public:
 
   /// While it is dead or frozen, the cluster owes it nothing.
   void interrupt(story_time at, bool has_run) {
-    if (!has_run) since_.reset();
+    if (!has_run)
+      since_.reset();
+    else if (is_running_ && !has_sent_ && faults_.concern({}, at, at))
+      since_ = blocked_since(at);
     end_pause(at);
     open_.clear();
     has_sent_ = false;
+    is_running_ = !has_run;
+    connected_.reset();
   }
 
   send_pause longest() const { return longest_; }
@@ -52,13 +63,28 @@ public:
 private:
   static constexpr std::size_t rests_max = 16;
 
+  /// Since when a fault may have kept the first send of this process from the relay.
+  std::optional<story_time> blocked_since(story_time at) const {
+    constexpr std::chrono::seconds connecting_time{1};
+    const auto started = idle_since_ + story_time{1}; // its own fault has ended
+    const auto first = std::max(connected_.value_or(at), started);
+    if (connected_ && faults_.concern(program_, first, std::min(at, first + connecting_time)))
+      return first;
+    if (faults_.concern(program_, started, started)) return started; // it could not even connect
+    return std::nullopt;
+  }
+
   void end_pause(story_time at) {
     if (since_ && at - *since_ > longest_.length) longest_ = {*since_, at - *since_};
     since_.reset();
     idle_since_ = at;
   }
 
-  std::optional<story_time> since_; ///< it waits
+  std::vector<std::string_view> program_;
+  const disturbances& faults_;
+  std::optional<story_time> since_;     ///< it waits
+  std::optional<story_time> connected_; ///< first, since its start
+  bool is_running_ = true;
   story_time idle_since_{0};
   std::deque<const client_call*> open_;
   std::deque<story_time> rests_; ///< between an acknowledgement and the next send
@@ -69,17 +95,23 @@ private:
 } // namespace
 
 std::map<std::string, send_pause> longest_pauses(const std::vector<call_moment>& timeline,
-                                                 const run_clock& clock, story_time end) {
-  std::map<std::string, pause_meter> meters;
+                                                 const run_clock& clock, story_time end,
+                                                 const disturbances& faults) {
+  std::map<std::string_view, pause_meter> meters;
+  const auto meter_of = [&](std::string_view program) -> pause_meter& {
+    return meters.try_emplace(program, program, faults).first->second;
+  };
   std::map<std::string, send_pause> pauses;
   for (const auto& [at, call, is_response, life] : timeline) {
     if (life != nullptr) {
-      meters[life->who].interrupt(at, life->what != happening::started
-                                        && life->what != happening::thawed);
+      meter_of(life->who).interrupt(at, life->what != happening::started
+                                          && life->what != happening::thawed);
+    } else if (call->what == client_call::kind::connected) {
+      meter_of(call->program).connect(at);
     } else if (call->what == client_call::kind::disconnected) {
-      meters[call->program].disconnect(at);
+      meter_of(call->program).disconnect(at);
     } else if (is_application_send(*call) && !call->is_oneway) {
-      auto& meter = meters[call->program];
+      auto& meter = meter_of(call->program);
       pauses.try_emplace(call->program);
       if (!is_response)
         meter.send(*call, clock.of_wall(call->born), at);
@@ -90,8 +122,8 @@ std::map<std::string, send_pause> longest_pauses(const std::vector<call_moment>&
     }
   }
   for (auto& [program, pause] : pauses) {
-    meters[program].interrupt(end, true);
-    pause = meters[program].longest();
+    meter_of(program).interrupt(end, true);
+    pause = meter_of(program).longest();
   }
   return pauses;
 }

@@ -99,8 +99,12 @@ void program_traffic::add_to(chronicle& run, std::chrono::steady_clock::time_poi
     std::chrono::system_clock::now() - (std::chrono::steady_clock::now() - begin);
   const run_clock clock{duration_cast<story_time>(begin.time_since_epoch()),
                         duration_cast<story_time>(wall_begin.time_since_epoch())};
-  const auto events = run.events; // the timeline points into them
-  const auto timeline = timeline_of(reader_.calls(), events, clock);
+  const chronicle before{.events = run.events,
+                         .ended = run.ended,
+                         .healed = run.healed,
+                         .repair_began = run.repair_began};
+  const auto timeline = timeline_of(reader_.calls(), before.events, clock); // it points into them
+  const disturbances faults{scenario_, before};
   const program_sends sends{scenario_, timeline, clock};
   const program_deliveries deliveries{scenario_, timeline, run.ended};
   const auto name_of = [&](const wire_message& one) {
@@ -111,7 +115,7 @@ void program_traffic::add_to(chronicle& run, std::chrono::steady_clock::time_poi
   name_messages(sends, run);
   sends.add_to(*observed, run);
   deliveries.add_to(*observed, run, name_of);
-  observed->pauses = longest_pauses(timeline, clock, run.healed);
+  observed->pauses = longest_pauses(timeline, clock, run.healed, faults);
   std::ranges::stable_sort(run.events, {}, &event::at);
   note_masters(run);
   observed->problem =

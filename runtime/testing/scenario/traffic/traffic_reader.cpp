@@ -22,7 +22,10 @@ void traffic_reader::read(const captured_bytes& what, const tls_secrets& secrets
   const bool is_from_program = what.what == captured_bytes::kind::from_program;
   if (one.is_unreadable || what.bytes.empty() || (!one.has_begun && !is_from_program)) return;
   auto bytes = what.bytes;
-  if (!std::exchange(one.has_begun, true)) begin(one, bytes);
+  if (!std::exchange(one.has_begun, true)) {
+    one.log.add({.what = client_call::kind::connected});
+    begin(one, bytes);
+  }
   const auto* why = read(one, is_from_program, bytes, secrets);
   one.is_unreadable = why != nullptr;
   if (why != nullptr && problem_.empty())

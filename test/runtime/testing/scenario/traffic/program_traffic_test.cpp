@@ -69,9 +69,9 @@ struct recorded_calls {
     const program_sends sends{of, timeline, {}};
     const auto name_of = [&](const wire_message& one) { return sends.name_of(one); };
     auto observed = std::make_shared<observed_traffic>();
+    observed->pauses = longest_pauses(timeline, {}, run.ended, {of, run});
     sends.add_to(*observed, run);
     program_deliveries{of, timeline, run.ended}.add_to(*observed, run, name_of);
-    observed->pauses = longest_pauses(timeline, {}, run.ended);
     std::ranges::stable_sort(run.events, {}, &event::at);
     run.observed = observed;
     run.end.is_quiet = true;
@@ -163,6 +163,39 @@ TEST_CASE_FIXTURE(recorded_calls,
   add("shop", kind::disconnected);
   now += 3s;
   send("last");
+  CHECK(summary().longest_pause == expected);
+}
+
+TEST_CASE_FIXTURE(recorded_calls, "program traffic: a program that starts during a fault waits") {
+  const auto change = [this](story_time at, happening what, const std::string& who) {
+    lives.push_back({.at = now = at, .what = what, .who = who});
+  };
+  send("first");
+  change(1s, happening::killed, "shop");
+  bool has_fault = true, connects = true, comes_back = true;
+  story_time expected = 7s + 1ms;
+  SUBCASE("from its first connection") {}
+  SUBCASE("from its start, if it cannot connect") {
+    connects = false;
+    expected = 8s + 3ms - story_time{1};
+  }
+  SUBCASE("until the end") {
+    comes_back = false;
+    expected = 7s - 1ms;
+  }
+  SUBCASE("not without a fault") {
+    has_fault = false;
+    expected = 1ms;
+  }
+  if (has_fault) change(2s, happening::killed, "broker-a");
+  change(3s, happening::started, "shop");
+  now = 4s;
+  if (connects) add("shop", kind::connected).group.clear();
+  now = 11s;
+  if (comes_back) {
+    if (has_fault) change(11s, happening::started, "broker-a");
+    send("second");
+  }
   CHECK(summary().longest_pause == expected);
 }
 
