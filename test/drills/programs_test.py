@@ -102,3 +102,20 @@ def test_a_former_master_forwards_the_sends_of_a_simulated_java_client(tmp_path)
     file = write(tmp_path, proxies=False, lasts="3s", clients={"java": {"sends": "orders", "sdk": "remoting", "every": "100ms"}},
                  steps=[{"at": "1s", "promote": "slave of broker-a"}], expect={"java": {"failedSendsAtMost": 0}})
     assert failures(play(file)) == {}
+
+
+@pytest.mark.parametrize("backend", [[], ["--real"]], ids=["virtual", "real"])
+def test_an_asynchronous_master_with_controllers_loses_what_its_slave_lacks(tmp_path, backend):
+    brokers = {"broker-a": {"brokerRole": "ASYNC_MASTER"}, "broker-a-2": {"slaveOf": "broker-a"}}
+    steps = [{"at": "2s", "cut": ["broker-a", "broker-a-2"]}, {"at": "3s", "kill": "broker-a"}]
+    file = write(tmp_path, brokers=brokers, controllers=1, steps=steps, lasts="6s")
+    assert play(file, *backend, env=os.environ | {"TMPDIR": str(tmp_path)})["summary"]["lost"] > 0
+
+
+@pytest.mark.parametrize(("clients", "unmeasured"), [
+    (["billing-1"], {"lost", "repeated", "reordered", "failedSends", "longestPauseMs"}), (["shop"], {"repeated"})])
+def test_a_figure_needs_its_producer_or_consumer(tmp_path, clients, unmeasured):
+    expect = {"billing": {"inOrder": True, "repeatsAtMost": 0, "within": "1s"}} if "billing-1" in clients else {}
+    result = play(write(tmp_path, **ONE_BROKER, clients={name: SHOP[name] for name in clients}, expect=expect))
+    assert {name for name, value in result["summary"].items() if value is None} == unmeasured
+    assert not any("in order" in one["promise"] or "within" in one["promise"] for one in result["verdicts"])

@@ -255,7 +255,8 @@ verdict pauses_at_most(const sender_expectation& expected, send_pause pause) {
   const auto limit = story_time{*expected.pause_max};
   const auto figure = "the longest pause took " + length_text(longest)
                       + (longest.count() > 0 ? ", from " + moment_text(from) + " on" : "");
-  verdict result{expected.client + " waits at most " + seconds_text(limit) + " for an answer",
+  verdict result{expected.client + " waits at most " + seconds_text(limit)
+                   + " for an acknowledgement",
                  longest <= limit, figure};
   if (!result.is_kept) {
     result.at = from;
@@ -310,9 +311,17 @@ std::vector<verdict> judge_group(const evidence& seen, const group_expectation& 
       loses_at_most(seen, group, *expected.lost_max, missed_by(seen, group, owed)));
   else if (expected.everything)
     verdicts.push_back(consumes_everything(seen, group, owed));
-  if (expected.in_order) verdicts.push_back(consumes_in_order(seen, group));
-  if (expected.repeats_max) verdicts.push_back(repeats_at_most(seen, group, *expected.repeats_max));
-  if (expected.within) verdicts.push_back(consumes_within(seen, group, *expected.within));
+  const bool has_received = std::ranges::any_of(seen.audiences, [&](const audience& one) {
+    return one.group == group
+           && std::ranges::any_of(one.deliveries, [](const auto& each) { return each.tries > 0; });
+  });
+  const auto add_for_deliveries = [&](const verdict& result) {
+    verdicts.push_back(
+      has_received || !result.is_kept ? result : unchecked(result, "it has received no message"));
+  };
+  if (expected.in_order) add_for_deliveries(consumes_in_order(seen, group));
+  if (expected.repeats_max) add_for_deliveries(repeats_at_most(seen, group, *expected.repeats_max));
+  if (expected.within) add_for_deliveries(consumes_within(seen, group, *expected.within));
   if (expected.lag_max) verdicts.push_back(lag_at_most(seen, group, owed, *expected.lag_max));
   if (std::ranges::count(seen.audiences, group, &audience::group) == 0)
     for (auto& one : verdicts)

@@ -72,8 +72,7 @@ run_summary summary_of(const story& of, const chronicle& run,
       result.pauses[program] = pause.length;
   for (const auto& [producer, length] : result.pauses)
     result.longest_pause = std::max(result.longest_pause, length);
-  if (of.applications.empty()) return result;
-  const bool is_measured = why_unmeasured(of, run).empty();
+  const bool is_measured = why_unmeasured(of, run).empty() && !seen.messages.empty();
   result.has_sends = is_measured && !result.pauses.empty();
   result.has_deliveries = is_measured && !seen.audiences.empty();
   result.has_failed_sends &= result.has_sends;

@@ -19,7 +19,7 @@ struct run_summary {
   story_time longest_pause{0};
   std::map<std::string, story_time> pauses{}; ///< the longest of each producer
 
-  // Which figures are measured. With users' programs, no traffic may mean that it went unseen.
+  // Which figures are measured. That takes a message, and a producer or a consumer.
   bool has_sends = true;      ///< `lost`, `reordered`, the pauses, and the counts of sends
   bool has_deliveries = true; ///< `repeated`, and the counts of consumed messages
   /// A program's send can fail without any traffic, and the relay cannot tell its client's retries

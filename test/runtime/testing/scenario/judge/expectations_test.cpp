@@ -147,7 +147,7 @@ TEST_CASE("pauses: only time in which the sender waits for an answer") {
   const sender_expectation expected{"shop", {}, 1s};
   const auto result = ask(told, expected);
   CHECK_FALSE(result.is_kept);
-  CHECK(result.promise == "shop waits at most 1 s for an answer");
+  CHECK(result.promise == "shop waits at most 1 s for an acknowledgement");
   CHECK(result.detail == "the longest pause took 1.5 s, from 5 s on");
   CHECK(result.at == 5s);
   CHECK(ask(told, {"shop", {}, 1500ms}).is_kept);
