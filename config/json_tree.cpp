@@ -62,6 +62,11 @@ std::string plain_sentence(const json::exception& problem, const std::string& ex
   if (text.starts_with("unexpected '}'") || text.starts_with("unexpected ']'"))
     text += "; is there a trailing comma before it?";
   if (text.find("UTF-8") != std::string::npos) return "is not UTF-8 text here";
+  if (excerpt == "\xFF" || excerpt == "\xFE") return "is UTF-16 text; save it as UTF-8";
+  if (text.starts_with("invalid literal") && (excerpt.ends_with('/') || excerpt.ends_with('#')))
+    text += "; JSON has no comments";
+  if (text.starts_with("invalid literal") && excerpt.ends_with('\xE2'))
+    text += "; use straight quotation marks and plain spaces";
   // An excerpt with a string in it may hold a password.
   const auto is_shown = [](char c) { return c >= ' ' && c <= '~' && c != '"'; };
   if (std::ranges::all_of(excerpt, is_shown) && text.size() + quotation.size() <= readable_length)

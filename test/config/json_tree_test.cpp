@@ -45,6 +45,9 @@ TEST_CASE("json_tree: what is not JSON is one fault with its line, whatever it i
            "comma before it?");
   CHECK(line_of("[\n\"\xFF\"]") == "f:2: is not UTF-8 text here");
   CHECK(line_of("[\"UTF-8\" x]") == "f:1: is not JSON here: invalid literal");
+  CHECK(line_of("\xFF\xFE{") == "f:1: is UTF-16 text; save it as UTF-8");
+  CHECK(line_of("{\n// note\n}").contains("; JSON has no comments"));
+  CHECK(line_of("{\u201Ca\u201D: 1}").contains("; use straight quotation marks"));
   CHECK(line_of("[x]") == "f:1: is not JSON here: invalid literal; last read: '[x'");
   CHECK(line_of("[\n\xFF]").starts_with("f:2: is not JSON here: "));
   CHECK(line_of("[\"" + std::string(10'000, 'x')).size() < 300);
