@@ -127,10 +127,14 @@ std::string applications::missing_member(const application_role& application) {
     });
   const auto group = admin{cluster_.operator_client()}.describe_group({application.group});
   if (group && std::ssize(group->members) >= started) return {};
-  return application.name + " has not joined the group " + application.group
-         + " within two minutes. It must use that group, and take the address and the user from "
-           "its environment, as docs/scenarios.md shows. Its output ends with:\n"
-         + processes.last_output(application.name);
+  auto problem =
+    application.name + " has not joined the group " + application.group + " within two minutes";
+  for (const auto& other : cluster_.traffic()->groups_of(application.name))
+    if (other != application.group) problem.append("; it has joined ").append(other);
+  problem += ". It must use the group that the file names, and take the address and the user from "
+             "its environment, as docs/scenarios.md shows";
+  const auto output = processes.last_output(application.name);
+  return output.empty() ? problem : problem + ". Its output ends with:\n" + output;
 }
 
 void applications::start() {

@@ -17,6 +17,14 @@ namespace cafmq::scenario {
 
 namespace {
 
+const char* advice_for(const std::string& program) {
+  if (!program.contains('/') || ::access(program.c_str(), F_OK) != 0)
+    return "Write the program and each argument as one string of an array, and ./ before a program "
+           "beside the scenario file";
+  if (::access(program.c_str(), X_OK) != 0) return "Make it executable with chmod +x";
+  return "A script must begin with #! and an installed interpreter, and have no Windows line ends";
+}
+
 std::optional<pid_t> start_supervised(std::vector<std::string> command) {
   // A script that kills its process group must not reach the supervisor.
   const launch_options options{.arguments = std::move(command),
@@ -26,10 +34,9 @@ std::optional<pid_t> start_supervised(std::vector<std::string> command) {
   try {
     return launch_process(options);
   } catch (const std::system_error& problem) {
-    std::fprintf(stderr,
-                 "cannot run '%s': %s. Write the program and each argument as one string of an "
-                 "array, and ./ before a program beside the scenario file\n",
-                 options.arguments.front().c_str(), problem.code().message().c_str());
+    const auto& program = options.arguments.front();
+    std::fprintf(stderr, "cannot run '%s': %s. %s\n", program.c_str(),
+                 problem.code().message().c_str(), advice_for(program));
     return std::nullopt;
   }
 }
