@@ -676,7 +676,7 @@ public:
           seen.states[name] = trace_message(asked, message.id);
       });
     }
-    return virtual_backend::repair();
+    return observed_backend::repair();
   }
 
   std::vector<look> looks;

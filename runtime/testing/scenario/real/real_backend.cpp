@@ -73,7 +73,7 @@ caf::error check_for_real_processes(const story& of) {
 /// Starts only a few at a time, so that hundreds do not starve the nodes. Returns why one is not
 /// ready.
 std::string start_in_turn(process_table& processes, const std::set<std::string>& names) {
-  const auto at_once = static_cast<std::size_t>(2 * usable_cores());
+  const auto at_once = std::size_t{2} * usable_cores();
   const auto limit = [] { return std::chrono::steady_clock::now() + start_limit; };
   std::vector<std::string> started;
   for (const auto& name : names) {
