@@ -82,7 +82,9 @@ private:
       if (auto found = first_match(contents_.repeats.ids().find(id_hash_of(sent)), sent))
         return found;
     // An attempt has stored neighbours, so the index is needed only where such a run can begin.
-    if (!is_in_run_ || !needs_key_index(contents_, batch_, sent, now_)) return std::nullopt;
+    // It has left out each message whose key was held.
+    if (!(is_in_run_ || checks_keys(batch_)) || !needs_key_index(contents_, batch_, sent, now_))
+      return std::nullopt;
     if (behind_last_)
       if (auto found = first_match({*behind_last_}, sent)) return found;
     return first_match(candidates(sent, id), sent);
