@@ -132,10 +132,11 @@ caf::expected<read_grant> grant_for(pointer self, const local_pull& pull, const 
 }
 
 /// A new broker learns its cluster's topics before their groups' settings. Until then, any group of
-/// a FIFO topic may be a FIFO group, and order harms no other.
-bool may_be_fifo_elsewhere(const state& broker, const topic_name& topic,
+/// a topic with a layout may be a FIFO group. Order harms no other, but it would defeat priorities.
+bool may_be_fifo_elsewhere(const state& broker, const topic_config& topic,
                            const group_settings& group) {
-  const auto* record = group.revision == 0 ? broker.layouts->record_of(topic) : nullptr;
+  if (group.revision != 0 || type_of(topic) == message_type::priority) return false;
+  const auto* record = broker.layouts->record_of(topic.topic);
   return record != nullptr && broker.topics->table().adopts_topics()
          && (!record->is_agreed || record->layout.size() > 1);
 }
@@ -259,7 +260,7 @@ caf::result<popped_messages> take_pop(pointer self, local_pop& request) {
     !request.is_handover && group.observed.pops_fifo_topic && is_retry_topic(request.topic);
   if (request.order == pop_order::none
       && (is_fifo || pops_fifo_topic || pops_fifo_retries
-          || may_be_fifo_elsewhere(broker, request.topic, group)))
+          || may_be_fifo_elsewhere(broker, *topic, group)))
     request.order = pop_order::one_by_one;
   request.is_by_priority = type_of(*topic) == message_type::priority;
   if (request.is_by_priority) {
