@@ -11,6 +11,7 @@
 #include "messages/send_receipt.hpp"
 #include "runtime/testing/scenario/judge/destroyed_records.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
+#include "runtime/testing/scenario/traffic/protocol_reader.hpp"
 #include "runtime/testing/scenario/virtual/storage_look.hpp"
 
 namespace cafmq::scenario {
@@ -331,6 +332,22 @@ void record_watch::sends(const std::string& from, const std::string& to, const s
          .message = message_of(record),
          .place = {.broker = broker_name_of(story_, to)}});
   });
+}
+
+void record_watch::sends(const std::string& from, const std::string& to, std::string_view frames) {
+  if (!has_step(story_, {deed::drain}) || !broker_name_of(story_, from).empty()) return;
+  const auto broker = broker_name_of(story_, to);
+  if (broker.empty()) return; // a proxy passes them on as batches
+  call_log calls;
+  const std::map<int, std::string> no_ports;
+  connection_log log{calls, no_ports};
+  make_remoting_reader(log)->read(true, frames);
+  for (const auto& call : calls)
+    for (const auto& one : call.messages)
+      if (call.what == client_call::kind::send)
+        add({.what = audit_entry::kind::sent_to,
+             .message = message_of(one.label, one.properties),
+             .place = {.broker = broker}});
 }
 
 void record_watch::compare(const std::string& master, const std::string& slave) {

@@ -64,6 +64,8 @@ public:
   void note_replicated_offsets(const std::string& broker);
   /// A drain merges the copies of two brokers, so only this shows that a producer made both.
   void sends(const std::string& from, const std::string& to, const send_batch& batch);
+  /// The same for remoting frames.
+  void sends(const std::string& from, const std::string& to, std::string_view frames);
   /// Notes if two otherwise equal logs differ in a record that is corrupt in one of them.
   void compare(const std::string& master, const std::string& slave);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/client/consumer/consumer_actor.hpp"
+#include "actors/client/remoting/remote_line.hpp"
 #include "actors/client/remoting/remote_requests.hpp"
 #include "actors/client/simple_consumer/simple_consumer_actor.hpp"
 #include "actors/support/log_redirection.hpp"
@@ -127,6 +128,9 @@ virtual_backend::virtual_backend(std::uint64_t seed)
       records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<send_batch>(0));
     else if (what.match_elements<local_send>()) // of a proxy: all share one actor system
       records_.sends(who, cluster_.system.scheduler().name_of(to), what.get_as<local_send>(0));
+    else if (what.match_elements<remote::frames_to_send>())
+      records_.sends(who, cluster_.system.scheduler().name_of(to),
+                     std::string_view{what.get_as<remote::frames_to_send>(0).frames});
     else if (what.match_elements<learner_request>()
              && what.get_as<learner_request>(0).type == remoting::native_type<follow_log>)
       records_.will_copy(who);
