@@ -337,7 +337,7 @@ void record_watch::sends(const std::string& from, const std::string& to, const s
 void record_watch::sends(const std::string& from, const std::string& to, std::string_view frames) {
   if (!has_step(story_, {deed::drain}) || !broker_name_of(story_, from).empty()) return;
   const auto broker = broker_name_of(story_, to);
-  if (broker.empty()) return; // a proxy passes them on as batches
+  if (broker.empty()) return; // a proxy passes them on
   call_log calls;
   const std::map<int, std::string> no_ports;
   connection_log log{calls, no_ports};

@@ -131,6 +131,9 @@ virtual_backend::virtual_backend(std::uint64_t seed)
     else if (what.match_elements<remote::frames_to_send>())
       records_.sends(who, cluster_.system.scheduler().name_of(to),
                      std::string_view{what.get_as<remote::frames_to_send>(0).frames});
+    else if (what.match_elements<tunnel_input>())
+      records_.sends(who, cluster_.system.scheduler().name_of(to),
+                     std::string_view{what.get_as<tunnel_input>(0).frames});
     else if (what.match_elements<learner_request>()
              && what.get_as<learner_request>(0).type == remoting::native_type<follow_log>)
       records_.will_copy(who);
