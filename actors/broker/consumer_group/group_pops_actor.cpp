@@ -146,7 +146,7 @@ bool has_other_filter(popped_state& pops, const local_pull& pull) {
 
 /// Calls `use` with what was read, unless the queue was given up meanwhile.
 template <class Use>
-void read(pointer self, const local_queue& queue, const local_pull& pull, Use use) {
+void read(pointer self, const local_queue& queue, const local_pull& pull, const Use& use) {
   const auto since = self->state.pops.queues.at(queue).number;
   const auto find = [=]() -> popped_state::one_queue* {
     const auto known = self->state.pops.queues.find(queue);

@@ -328,15 +328,15 @@ caf::error virtual_backend::start(const std::string& name) {
   roles_.ended(name);
   single_fault_.starts(name);
   auto problem = cluster_.start(name);
-  while (problem && stores_.put_back(name, sentence(problem))) {
+  while (problem && stores_.put_back(name, cafmq::sentence(problem))) {
     tell(repair_event(name, "puts back a file without which " + name
-                              + " does not start: " + sentence(problem)));
+                              + " does not start: " + cafmq::sentence(problem)));
     problem = cluster_.start(name);
   }
   if (problem && accepts_loss(name, problem)) problem = cluster_.start(name);
   stores_.forget_damage(name);
   if (problem) {
-    not_started_ = name + " does not start: " + sentence(problem);
+    not_started_ = name + " does not start: " + cafmq::sentence(problem);
     tell(tagged(step_ >= 0 ? event_tag::step_failed : event_tag::none,
                 {{}, happening::said, name, {}, {}, not_started_}));
     return {};
