@@ -230,9 +230,11 @@ public:
   using virtual_backend::virtual_backend;
 
   caf::error repair() override {
-    before_repair = observe(false);
+    look_before_repair();
     return virtual_backend::repair();
   }
+
+  virtual void look_before_repair() { before_repair = observe(false); }
 
   observation observe(bool is_settled) {
     observation seen{now(), is_settled};
@@ -654,7 +656,7 @@ public:
 
   explicit repaired_backend(std::uint64_t seed) : observed_backend(seed), choices_(seed) {}
 
-  caf::error repair() override {
+  void look_before_repair() override {
     run_tool([&](const cluster_questions& asked) {
       message_cursor{asked, {.topic = orders}}.read({}, [&](const listed_message& one) {
         messages_[message_of(one.message.body())] = {one.message.msg_id(),
@@ -676,7 +678,6 @@ public:
           seen.states[name] = trace_message(asked, message.id);
       });
     }
-    return observed_backend::repair();
   }
 
   std::vector<look> looks;

@@ -90,7 +90,8 @@ TEST_CASE("results: each form shows a permitted loss, the new master, and a step
   const auto& of = read.what;
   const auto played = play(of, *make_virtual_backend(1)).value();
   CHECK(played.kept_all());
-  CHECK(timeline(of, played, virtual_run).starts_with("5 lost, 0 repeated, 0 reordered, "));
+  CHECK(timeline(of, played, virtual_run).starts_with("5 lost, 0 reordered, "));
+  CHECK(has(timeline(of, played, virtual_run), "; not measured: repeats\n")); // nobody consumes
   for (const auto form : {timeline, report_page, junit_suite}) {
     const auto text = form(of, played, virtual_run);
     CHECK(has(text, "5 acknowledged messages lost"));
