@@ -42,6 +42,11 @@ def cpu_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / TICKS_PER_SECOND
 
 
+def exact_cpu_seconds(pid: int) -> float:
+    """As `cpu_seconds`, but not rounded to ticks."""
+    return time.clock_gettime(~pid << 3 | 2)  # the clock that clock_getcpuclockid(3) returns, which Python lacks
+
+
 def memory_bytes(pid):
     """{'rss', 'anon', 'file'}: resident bytes; `anon` leaves out mapped files, which the kernel may drop."""
     wanted = {"VmRSS": "rss", "RssAnon": "anon", "RssFile": "file"}

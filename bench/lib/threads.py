@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import os
 import pathlib
 import subprocess
 import time
@@ -25,6 +26,15 @@ def thread_seconds(pid: int) -> dict[str, float]:
             key = name if name.startswith(LOOP_THREADS) else f"{name} {task.name}"
             found[key] += (int(fields[11]) + int(fields[12])) / TICKS_PER_SECOND
     return found
+
+
+def is_runnable(pid: int) -> bool:
+    """A thread runs, or waits for a core."""
+    for task in os.listdir(f"/proc/{pid}/task"):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/task/{task}/stat", "rb", buffering=0) as stat:  # it may have exited
+            if stat.read(256).rpartition(b")")[2].startswith(b" R"):
+                return True
+    return False
 
 
 def _serial_tasks(pid: int) -> list[tuple[str, pathlib.Path]]:
