@@ -93,7 +93,10 @@ class OperationsCluster(LoopbackCluster):
             for selector, each in CHANGES.get(effect, {}).items():
                 if change(selector) != each * job.count:
                     return f"{job.expand(selector)} changed by {change(selector)}, not by {each * job.count}"
-            if effect is Effect.TRACED:
+            if effect is Effect.COMPRESSED:
+                if change('rocketmq_throughput_in_total topic="{topic}"') >= job.count * job.size:
+                    return "the bodies were not compressed"
+            elif effect is Effect.TRACED:
                 traces = self.ask("message find RMQ_SYS_TRACE_TOPIC --begin 0 --all", code=(0, 3))
                 if (traced := sum(one["body"].count(f"\x01{job.topic}\x01") for one in traces)) != job.count:
                     return f"{traced} of {job.count} messages have a trace"

@@ -15,9 +15,9 @@ RATIO_MAX = 3
 FIRST_COUNT = BATCH_SIZE
 COUNT_MAX, BYTES_MAX = 400_000, 128 << 20
 DEAD_LETTERS_MAX = 20_000  # they take much longer to make than to handle
-START_FACTOR = 5
+START_FACTOR, CLOSE_FACTOR = 5, 1.5
 STEP_MAX = 16  # a cost that grows with the count must not make a round endless
-WAITING_SECONDS_MAX = 8
+WAITING_SECONDS_MAX = 5
 
 
 class Round(NamedTuple):
@@ -49,14 +49,15 @@ def next_count(row: Row, rounds: Sequence[Round], cpu_seconds: float) -> int:
     The first round is so short that it shows the cost of a start. If that is high, the others get more time."""
     first, last = rounds[0], rounds[-1]
     wanted = min(max(cpu_seconds, START_FACTOR * first.total), START_FACTOR * cpu_seconds)
-    if len(rounds) > 1 and last.total * 1.5 > wanted:
-        return last.messages
-    start = first.total if len(rounds) > 1 else 0
-    factor = min((wanted - start) / max(last.total - start, 1e-6), WAITING_SECONDS_MAX / last.elapsed, STEP_MAX)
-    if len(rounds) > 1 and factor < 1.5:
-        return last.messages
+    if len(rounds) == 1:
+        factor = max(wanted / first.total, 2)
+    else:
+        factor = min((wanted - first.total) / max(last.total - first.total, 1e-6),
+                     WAITING_SECONDS_MAX / max(last.elapsed - first.elapsed, 1e-6))
+        if min(factor, wanted / last.total) < CLOSE_FACTOR:
+            return last.messages
     most = min(DEAD_LETTERS_MAX if row.operation.stock is Stock.DEAD_LETTERS else COUNT_MAX, BYTES_MAX // row.size)
-    return min(int(last.messages * max(factor, 2)), most) // BATCH_SIZE * BATCH_SIZE
+    return min(int(last.messages * min(factor, STEP_MAX)), most) // BATCH_SIZE * BATCH_SIZE
 
 
 Part = Callable[[Round], float]

@@ -28,6 +28,7 @@ class Effect(enum.Enum):
     RECALLED = enum.auto()  # scheduled, and then unscheduled
     ROLLED_BACK = enum.auto()
     REPEATED = enum.auto()
+    COMPRESSED = enum.auto()
     TRACED = enum.auto()
     ACKNOWLEDGED = enum.auto()
     REDELIVERED = enum.auto()
@@ -103,7 +104,7 @@ OPERATIONS = (
     _send("json-results", "json-results"),
     _send("properties", properties=ORDER),
     _send("keys", properties={"KEYS": "order-" + UNIQUE}),
-    _send("compressed", option="compress"),
+    _send("compressed", option="compress", effects=(Effect.STORED, Effect.COMPRESSED), reason="the client compresses each body"),
     _send("traced", option="trace", effects=(Effect.STORED, Effect.TRACED)),
     _send("message-group", properties=MESSAGE_GROUPS, topic="--type fifo"),
     _send("priority", properties=PRIORITIES, topic="--type priority"),

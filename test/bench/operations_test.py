@@ -49,7 +49,7 @@ def test_an_interface_lacks_calls_options_and_properties():
 def test_the_broker_confirms_each_send_and_each_command_that_prints_no_bodies():
     for operation in OPERATIONS:
         assert operation.effects or (operation.prints and operation.kind is not Kind.SEND), operation.name
-    assert set(Effect) - set(CHANGES) == {Effect.TRACED, Effect.ACKNOWLEDGED, Effect.SETTLED}  # these have checks of their own
+    assert set(Effect) - set(CHANGES) == {Effect.COMPRESSED, Effect.TRACED, Effect.ACKNOWLEDGED, Effect.SETTLED}  # with checks of their own
 
 
 def test_a_pattern_names_whole_parts():
