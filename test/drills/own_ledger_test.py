@@ -119,7 +119,8 @@ def check_fault(folder, driver, language, fault, **keys):
     # The drill counts the wait for a first response, but not the connecting before it. The application sees only their sum.
     assert (ledger.pause_ms() - PAUSE_TOLERANCE_MS <= result["summary"]["longestPauseMs"]
             <= ledger.pause_ms(("begins", "acknowledged")) + PAUSE_TOLERANCE_MS)
-    assert fault in ("crash", "deploy") or ledger.pause_ms() > 300, "the fault had no effect"
+    masters = {one["offsetMsgId"][:16] for one in ledger.stored}  # the id begins with the address and the port
+    assert fault in ("crash", "deploy") or len(masters) > 1, "the fault had no effect"
     assert fault != "lost-site" or result["summary"]["lost"] > 0, "the standby lacked nothing"
     discards = fault == "deploy" and result["summary"]["lost"] > 0
     assert list(failures(result)) == (["all that is stored is consumed"] if discards else [])

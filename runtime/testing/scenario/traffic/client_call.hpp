@@ -45,7 +45,7 @@ struct client_call {
 
   kind what = kind::send;
   std::string group{};
-  message_place place{}; ///< the queue; with the first offset of a pull, or that of a commit
+  message_place place{}; ///< the queue; with the first offset of a pull, or a committed one
   std::vector<wire_message> messages{}; ///< of a pull or pop: those in the response
   subscription wanted{};
   transaction_state decision = transaction_state::unknown;

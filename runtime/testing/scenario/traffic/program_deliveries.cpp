@@ -57,7 +57,6 @@ void program_deliveries::take_request(const client_call& call, story_time at) {
       return;
     case pull:
     case commit: return advance(call, at);
-    case locate: return queue_of(call).unconfirmed.clear();
     case release: return this->release(call);
     case give_back: return this->give_back(call, at);
     case acknowledge:
@@ -72,6 +71,7 @@ void program_deliveries::take_request(const client_call& call, story_time at) {
 }
 
 void program_deliveries::take_response(const client_call& call, story_time at) {
+  if (call.what == client_call::kind::locate) return skip_to(call);
   const bool is_pop = call.what == client_call::kind::pop;
   if (!is_pop && call.what != client_call::kind::pull) return;
   for (const auto& message : call.messages) {
@@ -157,6 +157,15 @@ void program_deliveries::advance(const client_call& call, story_time at) {
       one->ended = at;
     }
   std::erase_if(queue.uncommitted, is_passed);
+}
+
+/// A client that learns of a later committed offset goes on from there. Its next pull then does not
+/// show that it has taken the last one, unless that was answered while it asked.
+void program_deliveries::skip_to(const client_call& located) {
+  auto& queue = queue_of(located);
+  if (queue.last_pull == nullptr || queue.last_pull->place.offset >= located.place.offset) return;
+  if (queue.last_pull->ended < located.at) queue.unconfirmed.clear();
+  queue.last_pull = nullptr;
 }
 
 void program_deliveries::release(const client_call& call) {

@@ -68,6 +68,7 @@ private:
   }
   queue_state& queue_of(const client_call& call);
   void advance(const client_call& call, story_time at);
+  void skip_to(const client_call& located);
   void release(const client_call& call);
   delivery* popped_by(const client_call& call);
   void give_back(const client_call& call, story_time at);

@@ -71,7 +71,7 @@ private:
       case update_consumer_offset:
         add(kind::commit, request).place.offset = number(request, "commitOffset");
         return;
-      case query_consumer_offset: add(kind::locate, request); return;
+      case query_consumer_offset: return read_locating(request);
       case unregister_client:
         if (request.is_from_cafmq) add(kind::release, request);
         return;
@@ -182,6 +182,13 @@ private:
     auto& call = add(kind::pull, request);
     call.place.offset = pull->letter.from.value;
     await_messages(request, call);
+  }
+
+  void read_locating(const command& request) {
+    open_[request.opaque] = [this, &call = add(kind::locate, request)](const command& response) {
+      call.place.offset = number(response, "offset");
+      log_.end(call, client_call::result::succeeded);
+    };
   }
 
   void read_pop(const command& request) {

@@ -103,6 +103,34 @@ TEST_CASE_FIXTURE(recorded_calls,
   CHECK(summary().lost == 0);
 }
 
+TEST_CASE_FIXTURE(recorded_calls,
+                  "program traffic: a later committed offset can overtake a new owner's pull") {
+  subscribe("app");
+  subscribe("next");
+  send("1");
+  consume("app", 0, 1);
+  auto& locating = add("next", kind::locate, 1);
+  pull("next", 0, 1);
+  const auto pulled = calls.back().ended;
+  pull("next", 1);
+  CHECK(summary().repeated == 1);
+  locating.ended = pulled - 1us;
+  CHECK(summary().repeated == 0);
+}
+
+TEST_CASE_FIXTURE(recorded_calls, "program traffic: a pull before a look at the committed offset") {
+  subscribe("app");
+  subscribe("next");
+  send("1");
+  consume("next", 0, 1);
+  pull("app", 0, 1);
+  auto& locating = add("app", kind::locate, 0);
+  pull("app", 1);
+  CHECK(summary().repeated == 1);
+  locating.place.offset = 1; // it had given the queue up, and gets it back
+  CHECK(summary().repeated == 0);
+}
+
 TEST_CASE_FIXTURE(recorded_calls, "program traffic: a member discards the tag of another one") {
   subscribe("app", "a");
   send("before", "b");
