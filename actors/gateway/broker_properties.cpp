@@ -3,28 +3,34 @@
 #include <span>
 #include <vector>
 
-#include "actors/support/expensive_checks.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
+#include "messages/message.hpp"
 
 namespace cafmq::gateway {
 
 namespace {
 
-const std::string& encoded_broker_properties() {
-  static const auto block = [] {
-    std::string result;
-    append_property(result, region_property, region);
-    append_property(result, trace_property, "true");
-    return result;
-  }();
-  return block;
+/// The cluster comes last, since some records have only that.
+std::string encode_broker_properties(std::string_view cluster) {
+  std::string result;
+  append_property(result, region_property, region);
+  append_property(result, trace_property, "true");
+  if (!cluster.empty()) append_property(result, property::cluster, cluster);
+  return result;
 }
 
-bool needs_completion(std::string_view properties) {
-  const auto& added = encoded_broker_properties();
-  return !properties.ends_with(added) && find_property(properties, region_property).empty()
-         && properties.size() + added.size() <= properties_bytes_max;
+/// The part of the broker's properties, `all`, that belongs in front of `properties`.
+std::string_view lacking_part(std::string_view all, std::string_view properties) {
+  constexpr auto tracing_bytes =
+    property_size(region_property, region) + property_size(trace_property, "true");
+  auto begin = std::size_t{0}, end = all.size();
+  for_each_property(properties, [&](std::string_view name, std::string_view) {
+    if (name == region_property) begin = tracing_bytes;
+    if (name == property::cluster) end = tracing_bytes;
+  });
+  const auto part = all.substr(begin, end - begin);
+  return properties.size() + part.size() <= properties_bytes_max ? part : std::string_view{};
 }
 
 /// By their size fields alone.
@@ -40,8 +46,8 @@ std::size_t count_records(std::span<const std::uint8_t> records) {
 
 /// The properties are the last field of a record. Ours go first, because the last one of a stored
 /// block may lack its terminator.
-void append_completed(std::string& out, std::string_view bytes, std::string_view properties) {
-  const auto& added = encoded_broker_properties();
+void append_completed(std::string& out, std::string_view bytes, std::string_view properties,
+                      std::string_view added) {
   const auto start = out.size();
   const auto head = bytes.size() - properties.size();
   out.append(bytes.substr(0, head)).append(added).append(properties);
@@ -53,10 +59,9 @@ void append_completed(std::string& out, std::string_view bytes, std::string_view
 
 } // namespace
 
-void append_broker_properties(std::string& block) {
-  CAFMQ_EXPENSIVE_ASSERT(find_property(block, region_property).empty()
-                         && find_property(block, trace_property).empty());
-  block += encoded_broker_properties();
+std::string with_broker_properties(std::string_view properties, std::string_view cluster) {
+  return std::string{lacking_part(encode_broker_properties(cluster), properties)}.append(
+    properties);
 }
 
 void append_with_properties(std::string& out, const record_view& record,
@@ -71,17 +76,19 @@ void append_with_properties(std::string& out, const record_view& record,
   out.append(reinterpret_cast<const char*>(copy.data()), copy.size());
 }
 
-std::string_view for_delivery(std::string_view records, std::string& buffer) {
+std::string_view for_delivery(std::string_view records, std::string_view cluster,
+                              std::string& buffer) {
   buffer.clear();
+  if (records.empty()) return records;
+  const auto all = encode_broker_properties(cluster);
   std::size_t at = 0, copied = 0;
   const std::span bytes{reinterpret_cast<const std::uint8_t*>(records.data()), records.size()};
   for_each_record(bytes, [&](const record_view& record) {
     const auto size = static_cast<std::size_t>(record.size);
-    if (needs_completion(record.properties)) {
-      if (copied == 0)
-        buffer.reserve(records.size() + count_records(bytes) * encoded_broker_properties().size());
+    if (const auto added = lacking_part(all, record.properties); !added.empty()) {
+      if (copied == 0) buffer.reserve(records.size() + count_records(bytes) * all.size());
       buffer.append(records.substr(copied, at - copied));
-      append_completed(buffer, records.substr(at, size), record.properties);
+      append_completed(buffer, records.substr(at, size), record.properties, added);
       copied = at + size;
     }
     at += size;

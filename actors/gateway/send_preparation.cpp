@@ -34,9 +34,15 @@ struct send_options {
   bool has_priority = false;
   bool names_delay = false;
   bool names_order_key = false;
+  /// Replies go to the cluster of their request. And by it, a received message tells that
+  /// RocketMQ's client has set its properties for delays and transactions, which therefore stay
+  /// visible.
+  bool needs_cluster = false;
   std::string_view light_queues;
 
   void note(std::string_view name, std::string_view value) {
+    needs_cluster |=
+      name == property::reply_to_client || name == property::correlation_id || is_spent(name);
     if (name == property::unique_key)
       unique_key = value;
     else if (name == property::wait)
@@ -112,8 +118,7 @@ caf::error add_message(envelope& from, const decoded_message& one, translated_se
     result.is_plain = false; // the store changes its size
     if (from.is_batch) reserve_light_offsets(properties);
   }
-  append_property(properties, property::cluster, from.facts.cluster);
-  append_broker_properties(properties);
+  if (wanted.needs_cluster) append_property(properties, property::cluster, from.facts.cluster);
   if (auto why = check_sent_properties(from.common.topic, properties.size())) return why;
   if (born < 0) return make_error(errc::message_illegal, "a message has a born time before 1970");
   auto message = from.common;

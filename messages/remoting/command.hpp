@@ -84,6 +84,7 @@ struct answer_slip {
   std::shared_ptr<const std::vector<char>> frame{}; ///< kept where it may have to be forwarded
   std::shared_ptr<const void> permit{};             ///< as in `client_input`
   bool hides_refusal = false; ///< the client would take it for a success, so it has to time out
+  bool is_for_cafmq = false;  ///< as `command::is_from_cafmq`
 };
 
 struct answer {

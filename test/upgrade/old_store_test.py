@@ -29,7 +29,8 @@ TABLES = {21: ("topics.json", "topicConfigTable"), 201: ("subscriptionGroup.json
 INTERNAL_TOPICS = ("rmq_sys_", "RMQ_SYS_", "SCHEDULE_TOPIC_")  # no consumer reads them
 # Fields that Apache's clients do not get. The checks of offsets, ordered pops and lanes depend on them.
 NOT_SERVED = ("createdMs", "cafmq.layout", "clusterRevision", "hasOrderedConsumers", "laneHistory")
-ADDED_PROPERTIES = b"MSG_REGION\x01DefaultRegion\x02TRACE_ON\x01true\x02"  # in the response to a pull
+# In the response to a pull, before the stored properties.
+ADDED_PROPERTIES = re.compile(b"^(MSG_REGION\x01DefaultRegion\x02TRACE_ON\x01true\x02)?(CLUSTER\x01DefaultCluster\x02)?")
 EXPIRED_TOPIC = "filler"
 
 
@@ -87,7 +88,7 @@ def contents_check(cluster, records):
                 pulled = records_in(node.fetch(PULL_MESSAGE, consumerGroup="TOOLS_CONSUMER", topic=topic, queueId=queue, maxMsgNums=32,
                                                queueOffset=rest[0].offset, sysFlag=4, subscription="*", commitOffset=0,
                                                suspendTimeoutMillis=0, subVersion=0))
-                assert pulled and [replace(one, properties=one.properties.removeprefix(ADDED_PROPERTIES)) for one in pulled] \
+                assert pulled and [replace(one, properties=ADDED_PROPERTIES.sub(b"", one.properties)) for one in pulled] \
                     == rest[:len(pulled)]
                 rest = rest[len(pulled):]
 

@@ -69,8 +69,9 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
 
 void deliver(session_pointer self, const answer_slip& to, const remoting::answer& what,
              std::string_view records) {
+  if (to.is_for_cafmq) return answer(self, to, what, records);
   std::string buffer;
-  answer(self, to, what, for_delivery(records, buffer));
+  answer(self, to, what, for_delivery(records, self->state.parts->facts.cluster, buffer));
 }
 
 countdown answer_after(session_pointer self, const answer_slip& to, std::size_t count) {

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/gateway/remoting/pull_translation.hpp"
 #include "actors/rules/client_traits.hpp"
@@ -355,7 +356,7 @@ void pass_reply(session_pointer self, const take_reply& reply) {
     {"sysFlag", std::to_string(message.sys_flag)},
     {"flag", std::to_string(message.flag)},
     {"bornTimestamp", std::to_string(message.born_timestamp)},
-    {"properties", std::string{message.properties}},
+    {"properties", with_broker_properties(message.properties, facts.cluster)},
     {"reconsumeTimes", "0"},
     {"unitMode", "false"},
     {"bornHost", place(message.born_host.address, message.born_host.port)},
@@ -444,6 +445,7 @@ void pass_check(session_pointer self, const check_transactions& check) {
   if (producer == session.producers.end()) return;
   const auto& user = renew(session, producer->second.user);
   bool is_due = false;
+  std::string buffer;
   auto rest = check.records.view();
   for (const auto half : check.halves) {
     const auto found =
@@ -462,7 +464,8 @@ void pass_check(session_pointer self, const check_transactions& check) {
       {"offsetMsgId", offset_message_id(facts.broker_address, facts.broker_port, message.position)},
       {"topic", std::string{message.topic}},
       {"bname", facts.broker}};
-    is_due |= session.output.ask(request_code::check_transaction_state, fields, record);
+    is_due |= session.output.ask(request_code::check_transaction_state, fields,
+                                 for_delivery(record, facts.cluster, buffer));
   }
   if (is_due) self->send(self, send_output{});
 }

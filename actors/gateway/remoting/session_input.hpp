@@ -31,6 +31,7 @@ bool read_requests(const client_input& input, Settle settle, Serve serve, Skip s
                              (request->is_oneway() && !input.tunnel) || request->is_answer(),
                              request->frame_bytes + request_overhead};
     to.permit = input.permit;
+    to.is_for_cafmq = request->is_from_cafmq;
     to.hides_refusal = !input.tunnel && must_hide_refusal(*request); // else its sender does
     if (input.tunnel) {
       to.is_repeated = input.tunnel->is_repeated;

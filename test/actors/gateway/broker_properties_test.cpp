@@ -8,18 +8,21 @@ using namespace cafmq;
 using namespace cafmq::gateway;
 
 TEST_CASE("broker_properties: records get them on delivery, once, where they have room") {
-  std::string complete;
-  append_broker_properties(complete);
+  const property_map added{
+    {"CLUSTER", "East"}, {"MSG_REGION", "DefaultRegion"}, {"TRACE_ON", "true"}};
+  const auto complete = with_broker_properties("", "East");
   const auto full = "k\x01" + std::string(properties_bytes_max - 2, 'v');
+  const std::string request = "CLUSTER\001West\002", batched = "MSG_REGION\001South\002";
   byte_block::bytes bytes;
-  for (const auto& properties : {complete, std::string{"k\x01unterminated"}, std::string{}, full})
+  for (const auto& properties :
+       {complete, std::string{"k\x01unterminated"}, std::string{}, request, batched, full})
     encode_draft(bytes, {.topic = "orders", .body = "body", .properties = properties});
   const byte_block stored{bytes};
   std::string buffer, unused;
-  const auto delivered = for_delivery(stored.view(), buffer);
-  CHECK(delivered.size() == stored.size() + 2 * complete.size());
-  CHECK(buffer.capacity() <= stored.size() + 4 * complete.size());
-  CHECK(for_delivery(delivered, unused).data() == delivered.data());
+  const auto delivered = for_delivery(stored.view(), "East", buffer);
+  CHECK(delivered.size() == stored.size() + 3 * complete.size());
+  CHECK(buffer.capacity() <= stored.size() + 6 * complete.size());
+  CHECK(for_delivery(delivered, "East", unused).data() == delivered.data());
 
   bytes.assign(delivered.begin(), delivered.end());
   std::vector<property_map> found;
@@ -27,9 +30,13 @@ TEST_CASE("broker_properties: records get them on delivery, once, where they hav
     CHECK(record.body == "body");
     found.push_back(parse_properties(record.properties));
   }));
-  auto with_own = parse_properties(complete);
-  with_own["k"] = "unterminated";
+  const auto with = [&](const std::string& name, const std::string& value) {
+    auto result = added;
+    result[name] = value;
+    return result;
+  };
   CHECK(found
-        == std::vector{parse_properties(complete), with_own, parse_properties(complete),
+        == std::vector{added, with("k", "unterminated"), added, with("CLUSTER", "West"),
+                       property_map{{"CLUSTER", "East"}, {"MSG_REGION", "South"}},
                        parse_properties(full)});
 }

@@ -55,11 +55,7 @@ TEST_CASE("send_translation: a message keeps what its client gave it") {
   CHECK(found.record.flag == 5);
   CHECK(found.record.born_timestamp == 999);
   CHECK(found.record.born_host.port == 4711);
-  CHECK(found.record.properties
-        == "KEYS\x01k\x02UNIQ_KEY\x01u1\x02"
-           "CLUSTER\x01"
-           "DefaultCluster\x02MSG_REGION\x01"
-           "DefaultRegion\x02TRACE_ON\x01true\x02");
+  CHECK(found.record.properties == "KEYS\x01k\x02UNIQ_KEY\x01u1\x02");
   send_receipt receipt;
   receipt.first_offset = {7};
   const auto answer = answer_of(receipt, sent->sent, facts);
