@@ -18,7 +18,10 @@ namespace cafmq::writing {
 /// behind.
 void log_appender::open_burst() {
   if (std::exchange(burst_open_, true)) return;
-  log_.self->send(log_.self, commit_burst{});
+  if (pacer_.open_burst(now()))
+    log_.self->delayed_send(log_.self, burst_pacer::wait, commit_burst{});
+  else
+    log_.self->send(log_.self, commit_burst{});
 }
 
 /// Why a batch that no earlier attempt has stored is refused.
@@ -77,8 +80,8 @@ caf::expected<send_receipt> log_appender::append_new(const local_send& batch) {
     log_.role.note_delivery(receipt->first_position);
   else if (store().contents()->has_tier())
     log_.role.repeats().note_send(receipt->first_position, log_.self->clock().now());
-  note(batch);
   open_burst();
+  note(batch);
   return receipt;
 }
 
@@ -196,12 +199,13 @@ void log_appender::take_unanswered(const local_send& batch) {
     if (!log_.reporter.is_refusing()) log::warn("oneway-dropped", sentence(receipt.error()));
     return;
   }
-  note(batch);
   open_burst();
+  note(batch);
 }
 
 /// What there is to do for a batch once its burst is written.
 void log_appender::note(const local_send& batch) {
+  pacer_.count(batch.count);
   charges_.push_back(batch.charge);
   log_.size_limits.count(batch);
   if (!log_.parts.counters) return;
@@ -239,7 +243,8 @@ void log_appender::close_burst() {
   for (auto& send : sends_)
     acks.add(std::move(send));
   clear_burst();
-  if (acks.copies().size() == 1 && log_.parts.home != nullptr) log_.parts.home->expect_replica();
+  if (acks.copies().size() == 1 && !pacer_.is_waiting() && log_.parts.home != nullptr)
+    log_.parts.home->expect_replica();
   tell_advanced(advanced);
   acks.advance();
   if (store().is_disk_filling()) log_.retention.clean();

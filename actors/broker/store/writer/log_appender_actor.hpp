@@ -7,6 +7,7 @@
 #include "actors/broker/protocol/store_handles.hpp"
 #include "actors/broker/shared/load.hpp"
 #include "actors/broker/store/indexes/earlier_send.hpp"
+#include "actors/broker/store/log/burst_pacer.hpp"
 #include "actors/broker/store/message_store.hpp"
 #include "actors/broker/store/writer/log_acknowledger_actor.hpp"
 #include "actors/broker/store/writer/writer_part_actor.hpp"
@@ -14,7 +15,8 @@
 namespace cafmq::writing {
 
 /// Writes sends and metadata to the log. Everything that the mailbox holds becomes one burst, which
-/// takes one write. The senders then wait at the `log_acknowledger`.
+/// takes one write. Under load, a burst also waits for more. The senders then wait at the
+/// `log_acknowledger`.
 class log_appender : writer_part {
 public:
   using writer_part::writer_part;
@@ -23,6 +25,8 @@ public:
   void take_unanswered(const local_send& batch);
   caf::result<metadata_saved> append_records(const append_metadata& records);
   void close_burst();
+  /// The open burst waits for more sends.
+  bool is_gathering() const { return burst_open_ && pacer_.is_waiting(); }
   queue_offset metadata_end() const;
 
   /// The sender of the current message hears when the queue grows.
@@ -59,6 +63,7 @@ private:
   std::vector<std::shared_ptr<void>> charges_;
   std::vector<batch_run> runs_;
   bool burst_open_ = false;
+  burst_pacer pacer_;
   topic_name metered_topic_; // of the last batch
   std::shared_ptr<topic_meter> meter_;
   std::map<local_queue, message_queue_handle> watchers_;

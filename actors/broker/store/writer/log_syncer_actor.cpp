@@ -161,8 +161,10 @@ void log_syncer::take_flushed(const flush_job& job, const caf::error& problem) {
     waiters_.refuse([&](auto& then) { then(problem); });
   }
   settle_waiters();
-  // So that the next sync takes the open burst, too.
-  if (log_.acknowledger.needs_sync() || !waiters_.empty()) log_.appender.close_burst();
+  // So that the next sync takes the open burst, too. One that gathers sends needs no sync yet.
+  const bool is_next_due = store().unsynced_bytes() > 0 || !log_.appender.is_gathering();
+  if ((log_.acknowledger.needs_sync() && is_next_due) || !waiters_.empty())
+    log_.appender.close_burst();
   log_.acknowledger.advance();
   if (waited && !store().retention_waits() && !log_.ending) log_.retention.start_cleaning();
   log_.reporter.tell_change();
