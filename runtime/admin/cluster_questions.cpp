@@ -52,18 +52,22 @@ cluster_questions::response cluster_questions::call_broker(const std::string& ad
 cluster_questions::response
 cluster_questions::or_from_successor(response first, const broker_info& master,
                                      const caf::message& request) const {
-  if (first || master.id != 0 || code_of(first.error()) != errc::is_slave) return first;
-  std::string successor;
+  if (first || code_of(first.error()) != errc::is_slave) return first;
+  const auto successor = successor_of(master);
+  return successor ? call_broker(successor->address, request) : std::move(first);
+}
+
+std::optional<broker_info> cluster_questions::successor_of(const broker_info& master) const {
+  std::optional<broker_info> successor;
+  if (master.id != 0) return successor;
   await_switchover(*port_, [&] {
     const auto known = try_name_server<cluster_info>(get_cluster_info{});
     if (!known) return true;
     for (const auto& one : brokers_of(*known))
-      if (one.name == master.name && one.id == 0 && one.address != master.address)
-        successor = one.address;
-    return !successor.empty();
+      if (one.name == master.name && one.id == 0 && one.address != master.address) successor = one;
+    return successor.has_value();
   });
-  if (successor.empty()) return first;
-  return call_broker(successor, request);
+  return successor;
 }
 
 cluster_info cluster_questions::info() const {

@@ -148,6 +148,24 @@ public:
     return replies_in<Reply>(call_many(broker, messages));
   }
 
+  /// The same for changes. If a master has handed over meanwhile, its successor gets the rest.
+  template <class Reply, class Request>
+  std::vector<caf::expected<Reply>> ask_master_many(const broker_info& master,
+                                                    const std::vector<Request>& requests) const {
+    auto replies = ask_many<Reply>(master, requests);
+    std::vector<std::size_t> left;
+    std::vector<Request> again;
+    for (std::size_t i = 0; i < replies.size(); ++i)
+      if (!replies[i] && code_of(replies[i].error()) == errc::is_slave) {
+        left.push_back(i);
+        again.push_back(requests[i]);
+      }
+    if (const auto successor = left.empty() ? std::nullopt : successor_of(master))
+      for (auto at = left.begin(); auto& reply : ask_many<Reply>(*successor, again))
+        replies[*at++] = std::move(reply);
+    return replies;
+  }
+
   /// Answers within the configured time, or is an error.
   template <class Reply, class Handle, class Request>
   caf::expected<Reply> ask(const Handle& handle, const Request& request) const {
@@ -210,6 +228,8 @@ private:
 
   response call_broker(const std::string& address, const caf::message& request) const;
   /// Repeats a request that a former master has refused, if another one appears in time.
+  /// Waits briefly for it.
+  std::optional<broker_info> successor_of(const broker_info& master) const;
   response or_from_successor(response first, const broker_info& master,
                              const caf::message& request) const;
 

@@ -349,14 +349,22 @@ std::vector<copy_facts> copies_of(const cluster_questions& cluster,
   return found;
 }
 
-bool has_pop_retry(const cluster_questions& cluster, const broker_info& broker,
-                   const group_name& group, const received_message& message) {
-  const auto progress =
-    cluster.try_broker<message_progress>(broker, progress_request(group, message));
-  if (!progress && code_of(progress.error()) == errc::group_not_exist) return false;
-  if (!progress) refuse(broker, progress.error());
-  return progress->stage == delivery_stage::returned
-         || (progress->stage == delivery_stage::held && progress->deliveries > 1);
+std::vector<bool> have_pop_retries(const cluster_questions& cluster, const broker_info& broker,
+                                   const group_name& group,
+                                   const std::vector<received_message>& messages) {
+  std::vector<get_message_progress> requests;
+  requests.reserve(messages.size());
+  for (const auto& one : messages)
+    requests.push_back(progress_request(group, one));
+  std::vector<bool> result;
+  for (const auto& progress : cluster.ask_master_many<message_progress>(broker, requests)) {
+    if (!progress && code_of(progress.error()) != errc::group_not_exist)
+      refuse(broker, progress.error());
+    result.push_back(progress
+                     && (progress->stage == delivery_stage::returned
+                         || (progress->stage == delivery_stage::held && progress->deliveries > 1)));
+  }
+  return result;
 }
 
 std::vector<group_facts> group_facts_of(const cluster_questions& cluster,

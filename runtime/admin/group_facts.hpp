@@ -22,10 +22,11 @@ std::vector<copy_facts> copies_of(const cluster_questions& cluster,
                                   const std::vector<broker_info>& masters, const group_name& group,
                                   const received_message& message);
 
-/// Whether the group has popped the message, and will get it again or is retrying it. Such a retry
-/// has no record of its own. `broker` has the message. Throws `refused`.
-bool has_pop_retry(const cluster_questions& cluster, const broker_info& broker,
-                   const group_name& group, const received_message& message);
+/// For each message, whether the group has popped it, and will get it again or is retrying it. Such
+/// a retry has no record of its own. `broker` has the messages. Throws `refused`.
+std::vector<bool> have_pop_retries(const cluster_questions& cluster, const broker_info& broker,
+                                   const group_name& group,
+                                   const std::vector<received_message>& messages);
 
 /// Of each group that reads the message's topic, or has a copy of the message. For a retry or dead
 /// letter, only of its own group. Throws `refused` if the groups cannot be listed.

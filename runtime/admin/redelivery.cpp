@@ -133,23 +133,42 @@ public:
                   const group_name& group)
       : cluster_(cluster), masters_(masters), group_(group) {}
 
-  bool operator()(const received_message& message) {
-    const message_queue queue{
-      {std::string{message.queue_topic()}}, {message.broker()}, {message.queue_id()}};
-    const auto master = std::ranges::find(masters_, queue.broker, &broker_info::name);
-    const auto broker =
-      master != masters_.end() ? *master : cluster_.masters({.broker = message.broker()}).front();
-    const auto [committed, is_new] = committed_.try_emplace(queue, 0);
-    if (is_new)
-      if (const auto known = cluster_.try_broker<committed_offsets>(
-            broker, fetch_offsets{group_, {{queue.topic, queue.id}}});
-          known && !known->positions.empty())
-        committed->second = known->positions.front().offset.value;
-    return message.queue_offset() >= committed->second
-           && has_pop_retry(cluster_, broker, group_, message);
+  /// For each message, whether a pop will deliver it again.
+  std::vector<bool> operator()(const std::vector<received_message>& messages) {
+    std::map<std::string, std::vector<std::size_t>> unpassed; // by broker
+    for (std::size_t i = 0; i < messages.size(); ++i)
+      if (!is_passed(messages[i])) unpassed[messages[i].broker()].push_back(i);
+    std::vector<bool> result(messages.size());
+    for (const auto& [broker, places] : unpassed) {
+      std::vector<received_message> own;
+      own.reserve(places.size());
+      for (const auto at : places)
+        own.push_back(messages[at]);
+      for (auto at = places.begin();
+           const bool has_retry : have_pop_retries(cluster_, master_of({broker}), group_, own))
+        result[*at++] = has_retry;
+    }
+    return result;
   }
 
 private:
+  broker_info master_of(const broker_name& broker) const {
+    const auto master = std::ranges::find(masters_, broker, &broker_info::name);
+    return master != masters_.end() ? *master : cluster_.masters({.broker = broker.value}).front();
+  }
+
+  bool is_passed(const received_message& message) {
+    const message_queue queue{
+      {std::string{message.queue_topic()}}, {message.broker()}, {message.queue_id()}};
+    const auto [committed, is_new] = committed_.try_emplace(queue, 0);
+    if (is_new)
+      if (const auto known = cluster_.try_broker<committed_offsets>(
+            master_of(queue.broker), fetch_offsets{group_, {{queue.topic, queue.id}}});
+          known && !known->positions.empty())
+        committed->second = known->positions.front().offset.value;
+    return message.queue_offset() < committed->second;
+  }
+
   const cluster_questions& cluster_;
   const std::vector<broker_info>& masters_;
   const group_name& group_;
@@ -216,7 +235,6 @@ private:
   static constexpr std::int32_t step = 100;
 
   void send(const settled_range& range) {
-    constexpr std::int32_t shortest_delay = 1;
     pull_messages pull;
     pull.group.value = tools_group;
     pull.client.value = cluster_.own_id();
@@ -228,22 +246,35 @@ private:
       const auto found = cluster_.ask_broker<pulled_messages>(broker_, pull);
       if (found.next <= pull.from) return;
       pull.from = found.next;
-      const auto* next = found.records.data();
-      for_each_record(found.records.span(), [&](const record_view& record) {
-        const auto* const start = std::exchange(next, next + record.size);
-        if (record.offset >= range.end) return;
-        // Another resend may have stored its copy, and not yet have recorded that.
-        const auto since = is_dead_letter_topic(queue_.topic) ? record.position : seen_until_;
-        const auto receipt = cluster_.ask_broker<send_receipt>(
-          broker_,
-          return_messages{group_, byte_block{{start, next}}, 0, shortest_delay, -1, since});
-        const bool is_repeat =
-          !receipt.messages.empty() && receipt.messages.front().repeat != repeat_kind::none;
-        ++(is_repeat ? counts_.repeats : counts_.sent);
-        append_offset(sent_, queue_.id, record.offset, false);
-        if ((counts_.sent + counts_.repeats) % step == 0) record_sent();
-      });
+      send_records(found.records, range.end);
     }
+  }
+
+  /// Each has a request of its own, since each dead letter has its own `unless_since`.
+  void send_records(const byte_block& records, queue_offset end) {
+    constexpr std::int32_t shortest_delay = 1;
+    std::vector<return_messages> requests;
+    std::vector<queue_offset> offsets;
+    const auto* next = records.data();
+    for_each_record(records.span(), [&](const record_view& record) {
+      const auto* const start = std::exchange(next, next + record.size);
+      if (record.offset >= end) return;
+      // Another resend may have stored its copy, and not yet have recorded that.
+      const auto since = is_dead_letter_topic(queue_.topic) ? record.position : seen_until_;
+      requests.push_back({group_, byte_block{{start, next}}, 0, shortest_delay, -1, since});
+      offsets.push_back(record.offset);
+    });
+    const auto receipts = cluster_.ask_master_many<send_receipt>(broker_, requests);
+    for (std::size_t i = 0; i < receipts.size(); ++i) {
+      if (!receipts[i]) continue;
+      const auto& listed = receipts[i]->messages;
+      const bool is_repeat = !listed.empty() && listed.front().repeat != repeat_kind::none;
+      ++(is_repeat ? counts_.repeats : counts_.sent);
+      append_offset(sent_, queue_.id, offsets[i], false);
+    }
+    for (const auto& one : receipts)
+      if (!one) refuse(broker_, one.error());
+    if (size_of(sent_, false) >= step) record_sent();
   }
 
   void record_sent() { settle(std::exchange(sent_, {})); }
@@ -341,18 +372,27 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
   const auto index = index_dead_letters(cluster, group); // before the search for redeliveries
   chosen.seen_until = index.log_ends;
   const auto retried = ids_of_retries(cluster, group, masters);
-  pop_retry_check is_popped_again{cluster, masters, group};
+  pop_retry_check find_pop_retries{cluster, masters, group};
   dead_letter_tally dead{cluster, index};
-  const auto take = [&](const listed_message& one) {
-    if (is_popped_again(one.message)
-        || ((!retried || retried->contains(one.message.msg_id()))
-            && std::ranges::any_of(copies_of(cluster, masters, group, one.message), is_pending))) {
-      ++chosen.passed_over;
-      return;
+  std::vector<received_message> found; // and not looked at yet
+  const auto look_at_found = [&] {
+    const auto is_popped_again = find_pop_retries(found);
+    for (std::size_t i = 0; const auto& one : std::exchange(found, {})) {
+      if (is_popped_again[i++]
+          || ((!retried || retried->contains(one.msg_id()))
+              && std::ranges::any_of(copies_of(cluster, masters, group, one), is_pending))) {
+        ++chosen.passed_over;
+        continue;
+      }
+      const bool is_left_out = is_superseded(one);
+      add_chosen(chosen, one, is_left_out);
+      if (!is_left_out) dead.add(one);
     }
-    const bool is_left_out = is_superseded(one.message);
-    add_chosen(chosen, one.message, is_left_out);
-    if (!is_left_out) dead.add(one.message);
+  };
+  const auto take = [&](const listed_message& one) {
+    constexpr std::size_t together_max = 32; // each may have 4 MiB
+    found.push_back(one.message);
+    if (found.size() == together_max) look_at_found();
   };
   for (const auto& id : choice.ids)
     if (!visit_with_id(cluster, topic, id, chosen.gaps, take))
@@ -362,6 +402,7 @@ chosen_messages choose_messages(const cluster_questions& cluster, const topic_na
     chosen.gaps = message_cursor{cluster, choice.applied_to({topic})}
                     .read({.count = choice.count_max}, take)
                     .gaps;
+  look_at_found();
   chosen.dead_letters = dead.count();
   sort_chosen(chosen);
   return chosen;

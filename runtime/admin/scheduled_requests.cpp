@@ -8,6 +8,7 @@
 #include "messages/codec/properties.hpp"
 #include "messages/delay.hpp"
 #include "messages/names.hpp"
+#include "runtime/admin/admin_result.hpp"
 
 namespace cafmq::administration {
 
@@ -77,14 +78,42 @@ scheduled_list scheduled_messages(const cluster_questions& cluster, const schedu
 }
 
 message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one) {
-  const std::string id{one.message.property(property::unique_key)};
-  if (!one.can_be_recalled || id.empty())
-    refuse(errc::invalid_parameter,
-           "message " + one.message.msg_id()
-             + " cannot be recalled: it waits on a delay level, or is a retry");
-  const auto master = cluster.masters({.broker = one.message.broker()}).front();
-  return cluster.ask_broker<message_recalled>(master,
-                                              cafmq::recall_message{id, one.topic, one.due});
+  auto recalled = std::move(recall_scheduled(cluster, std::span{&one, 1}).front());
+  if (!recalled) throw refused{recalled.error()};
+  return std::move(*recalled);
+}
+
+std::vector<result<message_recalled>> recall_scheduled(const cluster_questions& cluster,
+                                                       std::span<const scheduled_message> all) {
+  std::vector<result<message_recalled>> results;
+  std::map<std::string, std::vector<std::size_t>> by_broker;
+  for (const auto& one : all) {
+    if (one.can_be_recalled && !one.message.property(property::unique_key).empty())
+      by_broker[one.message.broker()].push_back(results.size());
+    results.emplace_back(
+      failure{errc::invalid_parameter,
+              "message " + one.message.msg_id()
+                + " cannot be recalled: it waits on a delay level, or is a retry"});
+  }
+  for (const auto& [name, places] : by_broker) {
+    std::vector<cafmq::recall_message> requests;
+    for (const auto at : places)
+      requests.push_back(
+        {std::string{all[at].message.property(property::unique_key)}, all[at].topic, all[at].due});
+    const auto master = result_of([&] { return cluster.masters({.broker = name}).front(); });
+    if (!master) {
+      for (const auto at : places)
+        results[at] = master.error();
+      continue;
+    }
+    auto at = places.begin();
+    for (const auto& reply : cluster.ask_master_many<message_recalled>(*master, requests))
+      results[*at++] = result_of([&] {
+        if (!reply) refuse(*master, reply.error());
+        return *reply;
+      });
+  }
+  return results;
 }
 
 } // namespace cafmq::administration

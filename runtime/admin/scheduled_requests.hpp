@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "runtime/admin/cluster_questions.hpp"
@@ -33,5 +34,8 @@ earliest_messages earliest_scheduled(const cluster_questions& cluster, message_q
 // See `admin`.
 scheduled_list scheduled_messages(const cluster_questions& cluster, const scheduled_query& query);
 message_recalled recall_scheduled(const cluster_questions& cluster, const scheduled_message& one);
+/// One result for each. Those of a broker do not wait for each other.
+std::vector<result<message_recalled>> recall_scheduled(const cluster_questions& cluster,
+                                                       std::span<const scheduled_message> all);
 
 } // namespace cafmq::administration

@@ -13,24 +13,23 @@ namespace {
 void append_escaped(std::string& out, std::string_view text) {
   static constexpr char digits[] = "0123456789abcdef";
   out.push_back('"');
-  for (const char c : text) {
+  std::size_t copied = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
     const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      out.push_back('\\');
+    if (byte >= 0x20 && c != '"' && c != '\\') continue;
+    out.append(text.substr(copied, i - copied)).push_back('\\');
+    copied = i + 1;
+    if (c == '\n')
+      out.push_back('n');
+    else if (c == '\t')
+      out.push_back('t');
+    else if (byte < 0x20)
+      out.append({'u', '0', '0', digits[byte >> 4], digits[byte & 15]});
+    else
       out.push_back(c);
-    } else if (c == '\n') {
-      out.append("\\n");
-    } else if (c == '\t') {
-      out.append("\\t");
-    } else if (byte < 0x20) {
-      out.append("\\u00");
-      out.push_back(digits[byte >> 4]);
-      out.push_back(digits[byte & 15]);
-    } else {
-      out.push_back(c);
-    }
   }
-  out.push_back('"');
+  out.append(text.substr(copied)).push_back('"');
 }
 
 /// Text that may hold anything: what is not UTF-8 becomes U+FFFD byte by byte, so that the line is
@@ -145,7 +144,8 @@ std::string message_line(const received_message& message) {
 
 bool is_utf8(std::string_view bytes) {
   for (std::size_t i = 0; i < bytes.size();) {
-    const auto length = character_length(bytes, i);
+    const auto length =
+      static_cast<unsigned char>(bytes[i]) < 0x80 ? 1 : character_length(bytes, i);
     if (length == 0) return false;
     i += length;
   }

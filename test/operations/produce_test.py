@@ -84,3 +84,16 @@ def test_the_named_lines_are_those_that_a_frozen_broker_lacks(cluster):
     [queue] = stored(cluster)
     assert unknown
     assert [number for number in queue if number not in unknown] == sorted(set(range(1, 2_001)) - failed - unknown)
+
+
+def test_delayed_lines_are_sent_together_and_reported_in_order(cluster):
+    cluster.standalone("store.maxMessageSize=2000")
+    cluster.run("topic create orders")
+    text = "".join(f"{number:03000}\n" if number == 700 else f"{number}\n" for number in range(1, 5_001))
+    ended = cluster.run("produce orders --delay 1h --key all --json", text=text, code=1)
+    assert "lines that were not stored: 700\n" in ended.stderr
+    scheduled = {one["msgId"]: int(one["body"]) for one in cluster.ask("message scheduled orders --all")}
+    assert [scheduled.get(one.get("msgId")) for one in json_lines(ended.stdout)] == [*range(1, 700), None, *range(701, 5_001)]
+    recalled = cluster.ask("message recall --topic orders --key all")
+    assert sorted(one["msgId"] for one in recalled if "msgId" in one) == sorted(scheduled)
+    assert "no such message is scheduled" in cluster.run("message scheduled orders --all", code=3).stderr

@@ -69,28 +69,36 @@ change_result recall_surveyed(admin& cluster, const recall_request& request,
   change_result outcome;
   std::map<std::string, std::int64_t> recalled_on;
   std::set<std::pair<std::string, std::string>> failures; // a missing permission is told once
-  const auto recall = [&](const listed_message& listed) {
-    const auto& broker = listed.message.broker();
-    const auto newest = seen.newest.find(broker);
-    if (newest == seen.newest.end() || listed.message.commit_log_offset() > newest->second) return;
-    const auto id = listed.message.msg_id();
-    auto recalled = cluster.recall_scheduled(administration::as_scheduled(listed));
-    if (recalled.code() == errc::message_not_found && !request.id.empty())
-      recalled = cluster.recall_message(id); // a drain may have moved it
-    if (!recalled) {
-      if (failures.emplace(broker, recalled.message()).second)
-        outcome.add_failure(broker, recalled.error());
-      return;
+  std::vector<scheduled_message> waiting;
+  const auto recall_waiting = [&] {
+    const auto all = std::exchange(waiting, {});
+    auto one = all.begin();
+    for (auto& recalled : administration::recall_scheduled(requests_of(cluster), all)) {
+      const auto& message = (one++)->message;
+      if (recalled.code() == errc::message_not_found && !request.id.empty())
+        recalled = cluster.recall_message(message.msg_id()); // a drain may have moved it
+      if (recalled) {
+        add_recalled(outcome, message.msg_id(), *recalled);
+        ++recalled_on[message.broker()];
+      } else if (failures.emplace(message.broker(), recalled.message()).second) {
+        outcome.add_failure(message.broker(), recalled.error());
+      }
     }
-    add_recalled(outcome, id, *recalled);
-    ++recalled_on[broker];
+  };
+  const auto recall = [&](const listed_message& listed) {
+    constexpr std::size_t together_max = 100;
+    const auto newest = seen.newest.find(listed.message.broker());
+    if (newest == seen.newest.end() || listed.message.commit_log_offset() > newest->second) return;
+    waiting.push_back(administration::as_scheduled(listed));
+    if (waiting.size() == together_max) recall_waiting();
   };
   page_end end;
   try {
     end = message_cursor{requests_of(cluster), seen.query}.read({}, recall);
   } catch (const refused& stop) {
-    outcome.error = stop.why; // those before it stay recalled
+    outcome.error = stop.why; // those before it are recalled
   }
+  recall_waiting();
   for (const auto& [broker, count] : recalled_on)
     outcome.brokers.push_back({broker});
   const auto missed = seen.count - std::ssize(outcome.json_lines);

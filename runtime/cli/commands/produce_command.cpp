@@ -91,6 +91,8 @@ public:
       take(sent, batch.lines.front());
       return sent ? waiting.acknowledged() : waiting.failed();
     }
+    if (batch.messages.front().is_delayed())
+      return send_delayed(batch, meanwhile) ? waiting.acknowledged() : waiting.failed();
     const auto ended = std::make_shared<std::promise<batch_result>>();
     producer_.send_async(std::span{batch.messages},
                          [ended](batch_result sent) { ended->set_value(std::move(sent)); });
@@ -105,6 +107,22 @@ public:
 
 private:
   using batch_result = result<std::vector<send_result>>;
+
+  /// A batch cannot hold them, and they have no order. False: one has failed.
+  bool send_delayed(const line_batch& batch, const std::function<void()>& meanwhile) {
+    std::vector<std::future<result<send_result>>> results;
+    results.reserve(batch.messages.size());
+    for (const auto& one : batch.messages)
+      results.push_back(producer_.send_async(one));
+    meanwhile();
+    bool are_all_stored = true;
+    for (auto line = batch.lines.begin(); auto& one : results) {
+      const auto sent = one.get();
+      take(sent, *line++);
+      are_all_stored &= static_cast<bool>(sent);
+    }
+    return are_all_stored;
+  }
 
   void count_oneway(const auto& sent, const line_batch& batch) {
     if (sent)
@@ -255,7 +273,7 @@ void check_combination(const produce_options& options, bool delay) {
                          "messages with a priority are sent one at a time: omit --batch");
   if (options.batch > 1 && delay)
     throw command_failed(exit_code::wrong_use,
-                         "delayed messages are sent one at a time: omit --batch");
+                         "a batch cannot contain delayed messages: omit --batch");
   const bool waits = options.mode == "sync" || options.mode == "batched";
   if (!options.transaction.empty() && (options.batch > 1 || !waits || delay))
     throw command_failed(exit_code::wrong_use,
@@ -357,9 +375,8 @@ failure oversized_line(const source_options& input, std::int64_t bytes) {
 }
 
 exit_code produce(produce_options options) {
-  const bool is_delayed = delay_of(options).has_value();
-  check_combination(options, is_delayed);
-  const bool is_sent_alone = is_delayed || options.priority >= 0 || !options.transaction.empty();
+  check_combination(options, delay_of(options).has_value());
+  const bool is_sent_alone = options.priority >= 0 || !options.transaction.empty();
   if (options.mode == "batched" && (options.batch > 1 || is_sent_alone)) options.mode = "sync";
   const auto values = client_settings(options);
   auto input = options.source;
