@@ -18,10 +18,11 @@ class Figure:
 
 @dataclasses.dataclass(frozen=True)
 class Target:
-    """What ours must reach: `times` the peer's figure, or `absolute`."""
+    """What ours must reach: `times` the peer's figure and `plus`, or `absolute`."""
 
     times: float | None = None
     absolute: float | None = None
+    plus: float = 0
 
 
 @dataclasses.dataclass(frozen=True)

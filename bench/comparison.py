@@ -98,7 +98,7 @@ def target_text(case):
         return None
     sign = ">=" if case.better == HIGHER else "<="
     if case.target.times is not None:
-        return f"{sign} {case.target.times:g} x peer"
+        return f"{sign} {case.target.times:g} x peer" + (f" + {case.target.plus:g} {case.unit}" if case.target.plus else "")
     return f"{sign} {case.target.absolute:,} {case.unit}"
 
 
@@ -110,5 +110,5 @@ def is_met(case, ours, peer):
     if case.target.times is not None:
         if peer is None:
             return None
-        limit = case.target.times * peer
+        limit = case.target.times * peer + case.target.plus
     return ours >= limit if case.better == HIGHER else ours <= limit

@@ -13,6 +13,7 @@ from typing import Any
 from unittest import mock
 
 import stories
+from harness import ports
 from harness.commands import run, whole_lines
 from lib.processes import BenchError
 from lib.threads import thread_seconds, wake_ups
@@ -46,9 +47,11 @@ SMALL_SEGMENTS = {"mappedFileSizeCommitLog": STALL_SEGMENT_BYTES, "fileReservedT
 
 class RecommendedCluster(OurCluster):
     def __init__(self, work: str, program: str, io_threads: int = 0, store: dict[str, Any] | None = None) -> None:
+        self.proxy_port = ports.free_port()
         # The request mode is for Java consumers that leave the choice to the broker.
         super().__init__(work, program, is_secured=True,
-                         settings={"broker": {"defaultMessageRequestMode": "POP"}, "node": {"ioThreads": io_threads}, "store": store})
+                         settings={"broker": {"defaultMessageRequestMode": "POP"}, "node": {"ioThreads": io_threads}, "store": store,
+                                   "namesrv": {"proxyListenPort": self.proxy_port}})
 
     def create_topic(self, topic: str, *words: str) -> None:
         self.cluster.run("topic create", topic, *words, seconds=RUN_SECONDS)

@@ -6,6 +6,7 @@
 import functools
 import json
 import pathlib
+import statistics
 import sys
 import time
 from typing import Any
@@ -20,7 +21,7 @@ from lib import warmth
 from lib.processes import BenchError, memory_bytes
 from peers import remoting_request, rocketmq
 from peers.remoting_load import SEND_MESSAGE_V2
-from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, USER, Figure, Side, cpu_of
+from peers.replicated_peer import REPLICAS, SIZE, START_SECONDS, USER, Figure, MissedRate, Side, cpu_of
 from peers.rocketmq import BROKER_NAME, HEAP, QUEUES, TOPIC
 from peers.rocketmq_proxy import PROXY, SDK, Proxy, jars
 from recommended_side import SENDERS, RecommendedCluster
@@ -28,7 +29,8 @@ from recommended_side import SENDERS, RecommendedCluster
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "peers"
 JVM = (*HEAP, *warmth.JVM_OPTIONS)
 WARM_UP_WINDOW_SECONDS = 15
-WORKLOADS = ("remoting", "grpc", "pop")  # each has its own topic and group
+WORKLOADS = ("remoting", "proxy", "grpc", "pop")  # each has its own topic and group
+STEADY_RATES = {"remoting": 3_000, "proxy": 3_000, "grpc": 1_500}
 ADMIN = ("admin", "secret-of-admin")
 CREATE_USER, CREATE_ACL = 3001, 3006
 AUTH = "org.apache.rocketmq.auth"
@@ -107,22 +109,24 @@ class JavaSide(Side):
         paused = self.folder / f"{TOPIC}-{workload}.paused"
         paused.unlink(missing_ok=True)
         self._totals_after(self.resume_seconds)
+        first = len(self._totals)
         used = self.used_in(rocketmq.WINDOW_SECONDS)
+        latencies = {f"{key}Ms": statistics.median(one[key] for one in self._totals[first:]) / 1e3 for key in ("p50", "p99")}
         paused.touch()
         self._totals_after(1)
         if not used["consumed"] or used["failed"] > used["sent"] / 20:
             raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
         messages = used["messages"]
         return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages,
-                "compilerPercent": 100 * used["compilerShare"],
+                "compilerPercent": 100 * used["compilerShare"], **latencies,
                 "anonBytes": sum(memory_bytes(one.pid)["anon"] for one in self.servers)}
 
 
 class SecuredCafMq(JavaSide):
-    def __init__(self, work: str, program: str, name: str = "CafMQ") -> None:
+    def __init__(self, work: str, program: str, name: str = "CafMQ", store: dict[str, Any] | None = None) -> None:
         super().__init__(work)
         self.name = name
-        self._ours = RecommendedCluster(work, program)
+        self._ours = RecommendedCluster(work, program, store=store)
 
     def launch(self) -> None:
         self.cluster.enter_context(self._ours).start(stories.CONTROLLED)
@@ -131,12 +135,25 @@ class SecuredCafMq(JavaSide):
             self._ours.create_topic(f"{TOPIC}-{workload}")
 
     def endpoint(self, workload: str) -> str:
-        return str(self._ours.name_servers())
+        return f"{ports.LOOPBACK}:{self._ours.proxy_port}" if workload == "proxy" else str(self._ours.name_servers())
 
     def run(self, workload: str, quick: bool) -> Figure:
         figure = super().run(workload, quick)
         self._ours.check_replicas()
         return figure
+
+
+class SteadyCafMq(SecuredCafMq):
+    """All senders at a fixed rate, and then one of them alone and without a limit."""
+
+    def run(self, workload: str, quick: bool) -> Figure:
+        load, rate = self.folder / f"{TOPIC}-{workload}.load", STEADY_RATES[workload]
+        load.write_text(f"{SENDERS} {rate}")
+        steady = super().run(workload, quick)
+        if steady["value"] < 0.95 * rate:
+            raise MissedRate(f"only {steady['value']:,.0f} of {rate:,} messages per second were sent and consumed")
+        load.write_text("1 0")
+        return steady | {"loneMs": super().run(workload, quick)["p50Ms"]}
 
 
 class SecuredApache(JavaSide):

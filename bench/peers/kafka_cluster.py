@@ -29,7 +29,10 @@ SECURITY = {
 
 
 class KafkaCluster(ReplicatedPeer):
-    name = f"Kafka {VERSION} (Java client), no sync"
+    def __init__(self, work: str, *, has_small_segments: bool = False, syncs: bool = False) -> None:
+        super().__init__(work, has_small_segments=has_small_segments)
+        self.name = f"Kafka {VERSION} (Java client), {'flush.messages=1' if syncs else 'no sync'}"
+        self._flush = {"log.flush.interval.messages": 1} if syncs else {}
 
     def prepare(self) -> None:
         self._jars = require_jars("org.apache.kafka", VERSION, "kafka_2.13")
@@ -63,7 +66,7 @@ class KafkaCluster(ReplicatedPeer):
                         "listeners": f"CLIENT://{ports.LOOPBACK}:{client},NODE://{ports.LOOPBACK}:{ports.free_port()},"
                                      f"CONTROLLER://{ports.LOOPBACK}:{controller}",
                         "offsets.topic.num.partitions": 1, "log.retention.check.interval.ms": 5000,
-                        "log.initial.task.delay.ms": 5000, **SECURITY,
+                        "log.initial.task.delay.ms": 5000, **SECURITY, **self._flush,
                         "controller.listener.names": "CONTROLLER", "log.dirs": directory / str(number), "min.insync.replicas": 2}
             config = directory / f"{number}.properties"
             config.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))

@@ -102,7 +102,8 @@ def compile_java(folder: Path, jars: Path, *sources: Path) -> list[str]:
 
 
 def compiled_java(source: Path, jars: Path) -> list[str]:
-    """The arguments of `java` that run a program of one file. Each version of the file is compiled once."""
-    digest = hashlib.sha256(source.read_bytes() + bytes(jars)).hexdigest()[:16]
-    folder = cached(CACHE / "classes" / digest, lambda to: compile_java(to, jars, source))
+    """The arguments of `java` that run a program: one file, and the neighbours that it instantiates. Each version is compiled once."""
+    sources = [source, *(one for one in sorted(source.parent.glob("*.java")) if one != source and f"new {one.stem}(" in source.read_text())]
+    digest = hashlib.sha256(b"".join(one.read_bytes() for one in sources) + bytes(jars)).hexdigest()[:16]
+    folder = cached(CACHE / "classes" / digest, lambda to: compile_java(to, jars, *sources))
     return ["-cp", f"{folder}/classes:{jars}/*", source.stem]
