@@ -18,7 +18,7 @@ constexpr auto pause_max = 10'000ms;
 constexpr auto busy_gap = 1ms;
 constexpr auto idle_gap = 20ms;
 constexpr double rate_share_min = 0.95;
-constexpr std::int64_t judged_bursts_min = 16;
+constexpr std::int64_t checked_bursts_min = 16;
 
 } // namespace
 
@@ -45,7 +45,7 @@ bool burst_pacer::open_burst(time_point now) {
 /// Independent requests arrive as a Poisson process, so their count may be three standard
 /// deviations too low by chance.
 bool burst_pacer::is_waiting_useless(time_point now) const {
-  if (phase_.bursts >= judged_bursts_min && 2 * phase_.requests < 3 * phase_.bursts) return true;
+  if (phase_.bursts >= checked_bursts_min && 2 * phase_.requests < 3 * phase_.bursts) return true;
   const auto lengths =
     std::chrono::duration<double>{now - phase_.start} / (phase_.start - reference_.start);
   const auto requests = lengths * static_cast<double>(reference_.requests);
