@@ -1,6 +1,7 @@
 #include "runtime/testing/scenario/virtual/record_watch.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include "actors/broker/metadata_store/metadata_files.hpp"
 #include "messages/admin/group_description.hpp"
@@ -138,7 +139,18 @@ void record_watch::must_catch_up(const std::string& process) {
   required_ends_[process] = contents_of(cluster_, story_, replicas_of(story_, process)).end;
 }
 
+void record_watch::note_former_master(const std::string& successor) {
+  const auto former = std::exchange(masters_[broker_name_of(story_, successor)], successor);
+  if (former.empty()) return;
+  const auto segments = cluster_.disk(former).files("commitlog");
+  if (!segments || segments->empty()) return;
+  const auto first = std::ranges::min(*segments, {}, [](const auto& one) { return one.name; });
+  std::from_chars(first.name.data(), first.name.data() + first.name.size(),
+                  expired_by_masters_[former].value);
+}
+
 void record_watch::leads(const std::string& process, bool has_controllers) {
+  note_former_master(process);
   if (has_controllers)
     fixed_masters_.clear();
   else

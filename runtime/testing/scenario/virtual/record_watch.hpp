@@ -44,6 +44,10 @@ public:
   void must_catch_up(const std::string& process);
   /// A replica became the master. A failover of an ASYNC_MASTER may discard what it lacks.
   void leads(const std::string& process, bool has_controllers);
+  /// By former master: where its log began when the next one took over.
+  const std::map<std::string, log_position>& expired_by_masters() const {
+    return expired_by_masters_;
+  }
   /// The controllers have named this replica as the master.
   void elects(const std::string& process);
   /// Controllers without state have elected a new, empty replica while another one had messages.
@@ -79,6 +83,7 @@ private:
   void note_expired_recalls(const log_contents& before, const log_contents& after, allowance cause);
   /// Whether it is the first master of a promoted site. Notes its records then.
   bool takes_over_site(const std::string& master);
+  void note_former_master(const std::string& successor);
   void look_at(const std::string& replica);
 
   simulation::simulated_cluster& cluster_;
@@ -94,6 +99,8 @@ private:
   std::set<std::string> damaged_;  ///< replicas that had a power cut, or a torn or corrupt log
   std::set<std::string> replaced_; ///< processes whose disk was wiped or restored
   std::set<std::string> fixed_masters_;
+  std::map<std::string, std::string> masters_; ///< by broker name
+  std::map<std::string, log_position> expired_by_masters_;
   std::set<std::string> elected_; ///< broker names, by the present controllers
   std::map<std::string, caf::actor_clock::time_point> started_;
   bool has_unrelated_logs_ = false;

@@ -91,16 +91,22 @@ struct deleted_message {
   bool is_retained = false; ///< its segment has expired at the master
 };
 
-/// Only the master's log can say that a message has expired. A master that copied a segment late
-/// keeps it longer than its predecessor did, because a segment's age is that of the local file.
+/// What a replica may lack, besides what the master's log says has expired.
+struct known_expiry {
+  std::vector<message_place> queue_ends;
+  log_position as_master{}; ///< a master deletes segments first, and may fail before it logs that
+};
+
+/// Only a master can say that a message has expired. One that copied a segment late keeps it longer
+/// than its predecessor did, because a segment's age is that of the local file.
 std::optional<deleted_message> first_deleted(const store_view& own, const shared_view& master,
-                                             const story& of,
-                                             const std::vector<message_place>& expired_ends) {
-  const auto begin = master->extent().begin, expired = logged_expiry(metadata_log_of(master, 0));
+                                             const story& of, const known_expiry& known) {
+  const auto begin = master->extent().begin;
+  const auto expired = std::max(logged_expiry(metadata_log_of(master, 0)), known.as_master);
   for (const auto& queue : master->queues()) {
     if (outlives_segments(queue.topic) || is_compacted(of, queue.topic.value)) continue;
     auto first = master->offsets(queue).min;
-    for (const auto& end : expired_ends)
+    for (const auto& end : known.queue_ends)
       if (end.topic == queue.topic.value && end.queue == queue.id.value)
         first = std::max(first, queue_offset{end.offset});
     auto served = master->read_body(queue, first);
@@ -118,12 +124,12 @@ std::optional<deleted_message> first_deleted(const store_view& own, const shared
 /// notices that in its own next round of retention, so the master gets that round first.
 std::string expiry_difference(simulation::simulated_cluster& cluster, const store_view& own,
                               const std::string& master, const story& of,
-                              const std::vector<message_place>& expired_ends) {
-  auto deleted = first_deleted(own, cluster.stored(master), of, expired_ends);
+                              const known_expiry& known) {
+  auto deleted = first_deleted(own, cluster.stored(master), of, known);
   if (deleted && deleted->is_retained
       && cluster.system.await<retention_done>(cluster.broker(master), run_retention{},
                                               std::chrono::seconds{5}))
-    deleted = first_deleted(own, cluster.stored(master), of, expired_ends);
+    deleted = first_deleted(own, cluster.stored(master), of, known);
   if (!deleted) return {};
   return "it has deleted " + offset_name(deleted->queue, deleted->offset)
          + ", which has not expired";
@@ -183,7 +189,8 @@ std::vector<audit_entry> expired_with_segments(simulation::simulated_cluster& cl
 }
 
 void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
-                       const std::string& master, last_look& result) {
+                       const std::string& master,
+                       std::map<std::string, log_position> expired_by_masters, last_look& result) {
   if (!result.is_quiet || master.empty()) return;
   const bool may_lose_files =
     has_step(of, {deed::delete_file, deed::empty_file, deed::truncate_file, deed::revert_file,
@@ -208,7 +215,8 @@ void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
       difference = metadata_difference(cluster, replica);
     }
     if (difference.empty() && follows && of.is_strict && !may_lose_files && !is_tiered)
-      difference = expiry_difference(cluster, *view, master, of, expired_ends);
+      difference =
+        expiry_difference(cluster, *view, master, of, {expired_ends, expired_by_masters[replica]});
     if (!difference.empty()) result.copies.push_back({replica, std::move(difference)});
   }
 }

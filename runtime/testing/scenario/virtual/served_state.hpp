@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ std::vector<audit_entry> expired_with_segments(simulation::simulated_cluster& cl
 /// Rebuilds queues, topics and groups from the log of each replica and learner of a quiet broker
 /// name, and adds to `result.copies` where that replica would serve something else.
 void compare_with_logs(simulation::simulated_cluster& cluster, const story& of,
-                       const std::string& master, last_look& result);
+                       const std::string& master,
+                       std::map<std::string, log_position> expired_by_masters, last_look& result);
 
 } // namespace cafmq::scenario

@@ -544,7 +544,8 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   for (const auto& broker : broker_names(scenario_))
     look_at_tier(broker, result);
   for (const auto& broker : broker_names(scenario_))
-    compare_with_logs(cluster_, scenario_, master_of(broker), result);
+    compare_with_logs(cluster_, scenario_, master_of(broker), records_.expired_by_masters(),
+                      result);
   return result;
 }
 
