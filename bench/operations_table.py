@@ -99,7 +99,7 @@ OPERATIONS = (
     _send("async", "async"),
     _send("oneway", "oneway"),
     _send("batch", "batch"),
-    _send("line-by-line", "line-by-line"),
+    _send("line-by-line", "line-by-line", reason="--mode sync waits for each line, and the baseline sends batches"),
     _send("from-file", "from-file"),
     _send("json-results", "json-results"),
     _send("properties", properties=ORDER),
@@ -173,7 +173,8 @@ _CLASSIC = _SENDS + "oneway batch request listener orderly broadcast "
 _REMOTING = _calls(_CLASSIC + "recall batch-listener poll pop")
 _ASYNC = {"send": "async"}
 COMMANDS = Interface("commands", _calls(_CLASSIC + "line-by-line from-file json-results json-messages exec pop"),
-                     lacks=("fails", "fails-once"))  # only with --exec, whose shell would hide their cost
+                     # A listener fails only with --exec, whose shell would hide the cost. Batches are not compressed.
+                     lacks=("fails", "fails-once", "compress"))
 BLOCKING = Interface("blocking", _calls(_CLASSIC + "recall batch-listener poll simple simple-batch", pop="simple"), _ASYNC)
 ACTORS = Interface("actors", _calls(_CLASSIC + "recall batch-listener pop"), _calls("send transaction"))
 INTERFACES = (

@@ -67,7 +67,7 @@ void add_producer(field_builder<producer_config>& f) {
   f.number("retryTimesWhenSendAsyncFailed", &config::retry_times_when_send_async_failed, "", 0,
            1'000, "Number of retries of an async send.");
   f.number("compressMsgBodyOverHowmuch", &config::compress_msg_body_over_howmuch, "bytes", 0,
-           int32_max, "Larger bodies are compressed.");
+           int32_max, "Larger bodies are compressed, except in a batch.");
   f.text_of("compressType", &config::compress_type, {"ZLIB", "LZ4", "ZSTD"},
             "The compression algorithm.");
   f.number("compressLevel", &config::compress_level, "", 0, 22,
