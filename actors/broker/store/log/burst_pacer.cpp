@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 constexpr auto reference_length = 100ms;
 /// Then the reference is measured again, because the senders may have changed.
 constexpr auto waiting_length = 2s;
-constexpr auto pause_max = 10'000ms;
+constexpr auto trial_pause_max = 10'000ms;
 /// A log is busy if its bursts follow each other more closely, on average.
 constexpr auto busy_gap = 1ms;
 constexpr auto idle_gap = 20ms;
@@ -31,7 +31,7 @@ bool burst_pacer::open_burst(time_point now) {
   } else if (was_idle) {
     begin_phase(now, false);
   } else if (is_waiting_useless(now)) {
-    pause_ = std::min(2 * pause_ + reference_length, pause_max);
+    pause_ = std::min(2 * pause_ + reference_length, trial_pause_max);
     next_trial_ = now + pause_;
     begin_phase(now, false);
   } else if (length >= waiting_length) {
