@@ -9,11 +9,11 @@ CHANGES = ("config set fileReservedTime=720", "topic update orders --retention 9
 FORGET = "cafmq cluster forget broker-b"
 
 
-def start_two_brokers(cluster):
+def start_two_brokers(cluster, **settings):
     """Without controllers. Together they have 16 messages of orders that the group billing has not read."""
     names = cluster.start("names", {"namesrv": {"listenPort": free_port(), "kvConfigPath": str(cluster.folder / "kv")}})
     brokers = [cluster.start(name, {
-        "broker": {"listenPort": free_port(), "brokerName": name, "namesrvAddr": cluster.address, "drainGracePeriod": 0},
+        "broker": {"listenPort": free_port(), "brokerName": name, "namesrvAddr": cluster.address, "drainGracePeriod": 0, **settings},
         "store": SMALL_STORE | {"storePathRootDir": name}}) for name in ("broker-a", "broker-b")]
     cluster.run("topic create orders --queues 1")
     cluster.run("group set billing --retries 5")
@@ -39,6 +39,17 @@ def test_a_stopped_broker_is_missing_and_takes_its_deletions(cluster):
     cluster.await_log("had missed a cluster-wide change of topic orders")  # it has deleted the topic, and created it again
     wait_for(lambda: "billing" not in cluster.cafmq("group list"), "the group's deletion, which runs beside that")
     assert cluster.cafmq("consume orders --group audit --from first --idle-exit 1", code=None) == ""
+
+
+def test_a_new_topic_does_not_bring_back_the_group_of_a_late_broker(cluster):
+    """The running broker compares so often that it sees the other one before that has taken the deletions."""
+    _, stopped = start_two_brokers(cluster, clusterSyncInterval=10)
+    stopped.stop()
+    for line in ("group delete billing", "topic delete orders", "topic create orders"):
+        cluster.run(line, code=1)
+    stopped.start()
+    cluster.await_log("had missed a cluster-wide change of topic orders")
+    assert "billing" not in cluster.cafmq("group list")
 
 
 def test_commands_ask_for_a_repetition_only_if_it_is_needed(cluster):

@@ -213,10 +213,19 @@ void ask_own(pointer self, const std::function<void()>& then) {
       wait);
 }
 
+peer_definitions other_masters(const sync_state& state) {
+  peer_definitions masters;
+  for (const auto& [address, one] : state.peers)
+    if (one.has_responded && one.definitions.is_master && state.others.contains(one.broker))
+      masters[one.broker.value] = &one.definitions;
+  return masters;
+}
+
 /// It runs beside the rounds, so that a slow broker delays no change.
 void start_groups_of_peers(pointer self) {
   auto& state = self->state;
   const auto& added_later = updated(state.added_later, state, added_later_of);
+  const auto deletions = pending_deletions(state.own, other_masters(state));
   for (const auto& [address, one] : state.peers) {
     const auto link = state.links.brokers.find(address);
     if (!one.has_responded || link == state.links.brokers.end()
@@ -228,7 +237,8 @@ void start_groups_of_peers(pointer self) {
                           one.broker,
                           link->second.handle,
                           added_later.at(address),
-                          state.parts.metadata_store},
+                          state.parts.metadata_store,
+                          deletions},
                          [self, other = one.broker] { self->state.starting.erase(other); });
   }
 }
@@ -396,10 +406,7 @@ void carry_out(pointer self, const std::set<std::string>& failures) {
 /// Deletions come first, so that this broker then takes what the others have created again.
 void take_deletions(pointer self) {
   const auto& state = self->state;
-  peer_definitions masters;
-  for (const auto& [address, one] : state.peers)
-    if (one.has_responded && one.definitions.is_master && state.others.contains(one.broker))
-      masters[one.broker.value] = &one.definitions;
+  const auto masters = other_masters(state);
   const auto plan = plan_deletions({state.parts.config.broker_name}, state.own, masters,
                                    !masters.empty() && masters.size() == state.others.size());
   if (plan.missed.empty() && plan.needless.empty()) return carry_out(self, {});

@@ -1,5 +1,6 @@
 #include "actors/broker/cluster_sync/group_starts_actor.hpp"
 
+#include <algorithm>
 #include <caf/event_based_actor.hpp>
 
 #include "actors/broker/shared/broadcast_members.hpp"
@@ -21,6 +22,14 @@ namespace {
 constexpr std::chrono::seconds start_request_limit{10};
 /// The mark must follow the offsets in the log, and a group saves those within 100 ms.
 constexpr std::chrono::seconds mark_delay{1};
+
+/// Whether the other broker has the group's place in the topic only until it takes a deletion.
+bool is_deleted(const group_start_job& job, const group_name& group, const topic_name& topic) {
+  return std::ranges::any_of(job.deletions, [&](const missed_deletion& one) {
+    return one.broker == job.other && (one.group.value.empty() || one.group == group)
+           && (one.topic.value.empty() || one.topic == topic);
+  });
+}
 
 /// A commit has no effect in a queue that a consumer has taken meanwhile.
 void start_group(caf::event_based_actor* self, const broker_handle& host, const group_name& group,
@@ -49,6 +58,7 @@ void start_group(caf::event_based_actor* self, const broker_handle& host, const 
 void start_broadcaster(caf::event_based_actor* self, const group_start_job& job,
                        const broadcast_subscription& member) {
   const auto store = job.metadata_store;
+  if (is_deleted(job, member.group, member.topic)) return;
   if (const auto* topic = topic_among(job.topics, member.topic))
     self->anon_send(store, add_broadcast_queues{member.group, member.client,
                                                 added_queues(nullptr, *topic), member.since});
@@ -90,7 +100,8 @@ void start_groups(caf::event_based_actor* self, const group_start_job& job, cons
   for (const auto& group : list.groups) {
     std::vector<queue_position> starts;
     for (const auto& read : group.topics)
-      if (const auto* topic = topic_among(job.topics, read.topic))
+      if (const auto* topic = topic_among(job.topics, read.topic);
+          topic != nullptr && !is_deleted(job, group.group, read.topic))
         std::ranges::move(added_queues(nullptr, *topic), std::back_inserter(starts));
     if (starts.empty() || !group.consumers || group.model == message_model::broadcasting)
       open.finish();

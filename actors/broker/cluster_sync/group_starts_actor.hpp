@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "actors/broker/protocol/metadata_store_handle.hpp"
+#include "messages/admin/definitions.hpp"
 #include "messages/handles/broker.hpp"
 #include "messages/ids.hpp"
 #include "messages/topic.hpp"
@@ -18,6 +19,7 @@ struct group_start_job {
   broker_handle other_master;
   std::vector<topic_config> topics; ///< as `topics_added_later` gives them
   metadata_store_handle metadata_store;
+  std::vector<missed_deletion> deletions; ///< that brokers have yet to take
 };
 
 /// Gives the groups that read these topics on the other broker offset 0 here, once for each topic.

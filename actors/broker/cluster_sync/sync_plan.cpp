@@ -28,15 +28,8 @@ using doomed_set = std::set<std::tuple<std::string, group_name, topic_name>>;
 /// What the other masters still have only because they have not taken its deletion yet.
 doomed_set doomed_on_peers(const broker_definitions& own, const peer_definitions& masters) {
   doomed_set result;
-  const auto add_records_of = [&](const broker_definitions& holder) {
-    for (const auto& one : holder.deletions)
-      if (const auto late = masters.find(one.broker.value);
-          late != masters.end() && !covers(late->second->deletions, one))
-        result.emplace(one.broker.value, one.group, one.topic);
-  };
-  add_records_of(own);
-  for (const auto& [broker, theirs] : masters)
-    add_records_of(*theirs);
+  for (const auto& one : pending_deletions(own, masters))
+    result.emplace(one.broker.value, one.group, one.topic);
   return result;
 }
 
@@ -201,6 +194,21 @@ void compare_slave(const broker_definitions& own, const std::string& address,
 }
 
 } // namespace
+
+std::vector<missed_deletion> pending_deletions(const broker_definitions& own,
+                                               const peer_definitions& masters) {
+  std::vector<missed_deletion> result;
+  const auto add_records_of = [&](const broker_definitions& holder) {
+    for (const auto& one : holder.deletions)
+      if (const auto late = masters.find(one.broker.value);
+          late != masters.end() && !covers(late->second->deletions, one))
+        result.push_back(one);
+  };
+  add_records_of(own);
+  for (const auto& [broker, theirs] : masters)
+    add_records_of(*theirs);
+  return result;
+}
 
 deletion_plan plan_deletions(const broker_name& name, const broker_definitions& own,
                              const peer_definitions& masters, bool has_all) {

@@ -38,6 +38,11 @@ struct deletion_plan {
 deletion_plan plan_deletions(const broker_name& name, const broker_definitions& own,
                              const peer_definitions& masters, bool has_all);
 
+/// The deletions that other masters have missed and not taken yet. Nothing that one names may be
+/// copied from its broker.
+std::vector<missed_deletion> pending_deletions(const broker_definitions& own,
+                                               const peer_definitions& masters);
+
 /// It deletes nothing, and takes nothing that a broker is about to delete. `slaves`: those of its
 /// own replicas that can become the master.
 sync_plan plan_sync(const broker_definitions& own, const peer_definitions& masters,
