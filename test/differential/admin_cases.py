@@ -1,5 +1,6 @@
 """Cases about members of groups, and about operators. Each function takes a Player."""
 
+import itertools
 import time
 
 from player import HEARTBEAT, PULL, until
@@ -248,6 +249,7 @@ def rates(p):
     pulling, popping, broadcasting, silent = p.group(), p.group(), p.group(), p.group()
     pulled = p.line.ask(PULL, p.pull_fields(topic, pulling)).body
     p.line.ask(PULL, p.pull_fields(topic, pulling, offset=3))
+    stored_bytes = min(later["position"] - earlier["position"] for earlier, later in itertools.pairwise(decode_records(pulled)))
     p.commit(pulling, topic, 1)
     p.must(36, {"offset": decode_records(pulled)[0]["position"], "group": pulling, "delayLevel": 18})
     p.member("c", popping, topic, consumeType="CONSUME_POP")
@@ -268,8 +270,8 @@ def rates(p):
         until(lambda name=name, key=key: minute(stats(name, key)) > 0, 15)
     time.sleep(10)  # a sample may have been taken between the requests above
     for name, label, key in counted:
-        # Records have other properties at each broker, so bytes are compared in messages of the average size.
-        size = len(pulled) / 4 if name.endswith("SIZE") else 1
+        # Records have other properties at each broker, so bytes are compared in stored messages.
+        size = stored_bytes if name.endswith("SIZE") else 1
         p.see(f"rate {name} {label}", stats(name, key), pick=lambda frame, size=size: {"sum": round(minute(frame) / size)})
     for name, key in (("TOPIC_PUT_NUMS", idle), ("TOPIC_PUT_SIZE", idle), ("GROUP_GET_NUMS", f"{topic}@{silent}"),
                       ("GROUP_GET_SIZE", f"{topic}@{silent}"), ("SNDBCK_PUT_NUMS", f"{topic}@{popping}")):

@@ -173,16 +173,16 @@ void join_and_pull(session_pointer self, const pull_messages& letter, bool claim
 } // namespace
 
 remoting::answer broker_session_state::held_pull::moved_to(pulled_messages result,
-                                                           client_queues& queues) const {
+                                                           client_queues& of_client) const {
   if (!keeps_saved_offset) return answer_of(result);
-  queues.note_unsaved_move(group, {queue, from});
+  of_client.note_unsaved_move(group, {queue, from});
   result.status = pull_status::no_matched_message;
   return answer_of(result);
 }
 
 remoting::answer broker_session_state::held_pull::moved_to(queue_offset next,
-                                                           client_queues& queues) const {
-  return moved_to({pull_status::offset_illegal, next, next, next, 0, {}}, queues);
+                                                           client_queues& of_client) const {
+  return moved_to({pull_status::offset_illegal, next, next, next, 0, {}}, of_client);
 }
 
 void take_pull(session_pointer self, const command& request, const request_context& to) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/broker_session_state_actor.hpp"
 #include "actors/security/message_access.hpp"
 #include "actors/support/request_actor.hpp"
@@ -164,7 +165,11 @@ caf::result<client_reply> ask_client(session_pointer self, const client_question
   remoting::command_fields fields;
   for (const auto& [name, value] : question.fields)
     fields.emplace_back(name, value);
-  if (session.output.ask_back(static_cast<request_code>(question.code), fields, question.body))
+  std::string buffer;
+  const auto body = static_cast<request_code>(question.code) == request_code::consume_directly
+                      ? for_delivery(question.body, session.parts->facts.cluster, buffer)
+                      : std::string_view{question.body};
+  if (session.output.ask_back(static_cast<request_code>(question.code), fields, body))
     self->send(self, send_output{});
   const auto opaque = session.output.last_opaque();
   auto promise = self->make_response_promise<client_reply>();
