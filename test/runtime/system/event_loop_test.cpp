@@ -80,6 +80,7 @@ TEST_CASE_FIXTURE(stage, "event_loop: whoever sends, an actor runs in its loop")
   loop.post([&] { loop.exec_later(&from_inside); });
   for (auto* actor : {&from_outside, &from_inside}) {
     actor->finished.wait();
+    REQUIRE(actor->finished.try_wait()); // ThreadSanitizer does not see into libstdc++'s wait
     CHECK(actor->loops == std::vector<event_loop*>(turns, &loop));
   }
   CHECK(responds());
