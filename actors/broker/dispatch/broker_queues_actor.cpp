@@ -95,7 +95,9 @@ caf::error check_door(pointer self, local_send& batch) {
 /// Copies of keys keep the queue of their originals.
 caf::error place_by_content(const topic_config& topic, local_send& batch) {
   if (type_of(topic) == message_type::priority) {
-    batch.queue = queue_by_priority(topic, batch);
+    const auto queue = queue_by_priority(topic, batch);
+    if (!queue) return queue.error();
+    batch.queue = *queue;
     batch.is_placed = true;
   } else if (is_compacted(topic) && topic.write_queues > 1 && !batch.is_key_copy) {
     const auto queue = queue_of_compacted(topic, batch);

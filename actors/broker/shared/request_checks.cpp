@@ -1,12 +1,14 @@
 #include "actors/broker/shared/request_checks.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
+#include <utility>
 
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/lite_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/rules/property_limit.hpp"
+#include "actors/rules/send_priority.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/compaction.hpp"
@@ -189,14 +191,18 @@ message_type type_of(const send_batch& batch) {
   return type_of(check_record(batch.drafts.span()).record.properties, batch.half);
 }
 
-queue_id queue_by_priority(const topic_config& topic, const send_batch& batch) {
-  const auto text =
-    find_property(check_record(batch.drafts.span()).record.properties, property::priority);
-  if (text.empty()) return batch.queue;
-  std::int32_t priority = 0;
-  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), priority);
-  if (problem == std::errc::result_out_of_range) priority = INT32_MAX;
-  return {std::clamp(priority, 0, std::max(topic.write_queues, 1) - 1)}; // it may lose all
+caf::expected<queue_id> queue_by_priority(const topic_config& topic, const send_batch& batch) {
+  std::optional<std::int32_t> common;
+  bool is_mixed = false;
+  for_each_record(batch.drafts.span(), [&](const record_view& one) {
+    const auto own = priority_of(find_property(one.properties, property::priority));
+    is_mixed |= std::exchange(common, own).value_or(own) != own;
+  });
+  if (is_mixed)
+    return make_error(errc::message_illegal,
+                      "all messages of a batch need the same priority; send a batch for each");
+  if (common.value_or(no_priority) == no_priority) return batch.queue;
+  return queue_id{std::min(*common, std::max(topic.write_queues, 1) - 1)}; // it may lose all
 }
 
 caf::error check_pull_group(const broker_config& config, const group_settings* known,

@@ -30,7 +30,8 @@ caf::error check_type(const topic_config& topic, const send_batch& batch);
 message_type type_of(const send_batch& batch);
 /// The higher a priority, the higher its queue (RocketMQ: SendMessageProcessor.java).
 /// A message without a priority stays in the queue that its sender has chosen.
-queue_id queue_by_priority(const topic_config& topic, const send_batch& batch);
+/// Error: message_illegal, if the priorities differ.
+caf::expected<queue_id> queue_by_priority(const topic_config& topic, const send_batch& batch);
 
 /// Is the broker readable, and may this group pull at all, and in this way? `known` is null for an
 /// unknown group. Tools always may. Errors: no_permission (also broadcasting where the group

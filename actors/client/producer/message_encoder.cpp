@@ -103,6 +103,7 @@ caf::expected<prepared_message> message_encoder::prepare_half(const message& m) 
 caf::expected<void> message_encoder::check(std::span<const message> batch) const {
   if (batch.empty()) return illegal("a batch without messages cannot be sent");
   std::size_t bytes = 0;
+  const auto priority = priority_of(batch.front().get(property::priority));
   for (const auto& m : batch) {
     if (auto checked = check_one(m); !checked) return checked.error();
     if (m.topic != batch.front().topic || m.wait_store() != batch.front().wait_store())
@@ -110,9 +111,10 @@ caf::expected<void> message_encoder::check(std::span<const message> batch) const
     if (order_key_of(m) != order_key_of(batch.front()))
       return illegal("all messages of a batch need the same message group or lite topic; send a "
                      "batch for each");
-    if (is_retry_topic(m.topic) || is_dead_letter_topic(m.topic) || m.is_placed_alone())
-      return illegal(
-        "a batch must not contain messages with a delay or a priority, or go to a retry topic");
+    if (priority_of(m.get(property::priority)) != priority)
+      return illegal("all messages of a batch need the same priority; send a batch for each");
+    if (is_retry_topic(m.topic) || is_dead_letter_topic(m.topic) || m.is_delayed())
+      return illegal("a batch must not contain messages with a delay, or go to a retry topic");
     bytes += m.body.size();
   }
   if (bytes > static_cast<std::size_t>(config_.max_message_size))
@@ -161,7 +163,8 @@ void message_encoder::append(std::vector<std::uint8_t>& drafts, const prepared_m
 void message_encoder::classify(outgoing& send, const message& m, wall_time_ms now) const {
   if (!m.is_placed_alone()) return;
   send.delay = delay_class_of(properties_, now);
-  send.alone = send.delay == already_due || !m.get(property::priority).empty();
+  send.alone = send.delay == already_due;
+  send.priority = priority_of(m.get(property::priority));
 }
 
 namespace {

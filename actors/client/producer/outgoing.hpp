@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/rules/send_priority.hpp"
 #include "messages/delayed_batches.hpp"
 #include "messages/errors.hpp"
 #include "messages/message.hpp"
@@ -80,11 +81,12 @@ struct outgoing {
   bool wait_store = true;
   bool half = false;       ///< of a transaction
   bool holds_room = false; ///< in the buffer, until it has ended
-  bool alone = false;      ///< in its request, for example because it has a priority
+  bool alone = false;      ///< in its request, for example because it is already due
   bool in_doubt = false;   ///< an attempt got no answer: it may be stored
   bool gone = false;       ///< has ended, or goes another way, while its records are under way
   std::int16_t refusals = 0;
   delay_class delay = not_delayed;        ///< all sends of a request have the same
+  std::int32_t priority = no_priority;    ///< likewise
   std::unique_ptr<queue_choice> choice{}; ///< null: the producer takes the queues in turn
   std::unique_ptr<std::vector<message_queue>> left_in_doubt{}; ///< queues that may have stored it
   send_completion done{};                                      ///< empty: nobody wants to know

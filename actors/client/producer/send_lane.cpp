@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <ranges>
 #include <utility>
 
 namespace cafmq {
@@ -9,8 +10,8 @@ namespace cafmq {
 bool gathering::takes(const outgoing& send, std::size_t bytes_max) const {
   return sends.empty()
          || (drafts.size() + send.bytes <= bytes_max && sends.front().wait_store == send.wait_store
-             && sends.front().half == send.half && sends.front().delay == send.delay && !send.alone
-             && !sends.front().alone);
+             && sends.front().half == send.half && sends.front().delay == send.delay
+             && sends.front().priority == send.priority && !send.alone && !sends.front().alone);
 }
 
 void gathering::add(outgoing send, std::span<const std::uint8_t> records) {
@@ -25,11 +26,22 @@ bool send_lane::has_full_batch() const {
 }
 
 void send_lane::add(outgoing send, std::span<const std::uint8_t> records) {
-  if (waiting_.empty() || !waiting_.back().takes(send, batch_bytes_max_)) {
-    waiting_.emplace_back().drafts.reserve(last_batch_bytes_);
-    waiting_.back().sends.reserve(last_batch_sends_);
+  auto* batch = batch_for(send);
+  if (batch == nullptr || !batch->takes(send, batch_bytes_max_)) {
+    batch = &waiting_.emplace_back();
+    batch->drafts.reserve(last_batch_bytes_);
+    batch->sends.reserve(last_batch_sends_);
   }
-  waiting_.back().add(std::move(send), records);
+  batch->add(std::move(send), records);
+}
+
+/// A send that may take any queue has no order, so it can pass those of other priorities.
+gathering* send_lane::batch_for(const outgoing& send) {
+  constexpr std::size_t passed_max = 32;
+  const bool may_pass = send.priority != no_priority && !send.choice;
+  for (auto& batch : waiting_ | std::views::reverse | std::views::take(passed_max))
+    if (!may_pass || batch.sends.front().priority == send.priority) return &batch;
+  return nullptr;
 }
 
 bool send_lane::holds_late(std::chrono::steady_clock::time_point now) {

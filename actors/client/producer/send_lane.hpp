@@ -22,13 +22,13 @@ struct gathering {
   std::chrono::steady_clock::time_point earliest_deadline =
     std::chrono::steady_clock::time_point::max();
 
-  /// May `send` come along? Those of a batch have one wait flag and one delay class; the batch's
-  /// size limit is exceeded only by a single larger send.
+  /// May `send` come along? Those of a batch have one wait flag, delay class and priority; the
+  /// batch's size limit is exceeded only by a single larger send.
   bool takes(const outgoing& send, std::size_t bytes_max) const;
   void add(outgoing send, std::span<const std::uint8_t> records);
 };
 
-/// What waits for one queue, as the batches it will travel in: each is full but the last.
+/// What waits for one queue, as the batches it will travel in.
 class send_lane {
 public:
   explicit send_lane(std::size_t batch_bytes_max) : batch_bytes_max_(batch_bytes_max) {}
@@ -59,6 +59,8 @@ public:
   bool holds_late(std::chrono::steady_clock::time_point now);
 
 private:
+  gathering* batch_for(const outgoing& send);
+
   const std::size_t batch_bytes_max_;
   std::size_t last_batch_bytes_ = 0; // the next one is likely to get as large
   std::size_t last_batch_sends_ = 0;

@@ -106,7 +106,9 @@ call call_of(const send_batch& batch, bool takes_records) {
                {"j", text(first.reconsume_times)},
                {"k", "false"},
                {"m", is_batch ? "true" : "false"}}};
-  if (is_batch && delay_class_of(first.properties, 0) != not_delayed) // any delivery time counts
+  if (is_batch
+      && (delay_class_of(first.properties, 0) != not_delayed // any delivery time counts
+          || !find_property(first.properties, property::priority).empty()))
     result.code = request_code::send_delayed_batch;
   if (batch.repeated) result.fields.emplace_back(remoting::repeated_field, "true");
   if (batch.layout != 0)

@@ -268,9 +268,6 @@ void check_combination(const produce_options& options, bool delay) {
   if (options.batch > 1 && options.mode == "oneway")
     throw command_failed(exit_code::wrong_use,
                          "a batch needs an acknowledgement: use --mode sync or async");
-  if (options.batch > 1 && options.priority >= 0)
-    throw command_failed(exit_code::wrong_use,
-                         "messages with a priority are sent one at a time: omit --batch");
   if (options.batch > 1 && delay)
     throw command_failed(exit_code::wrong_use,
                          "a batch cannot contain delayed messages: omit --batch");
@@ -376,8 +373,8 @@ failure oversized_line(const source_options& input, std::int64_t bytes) {
 
 exit_code produce(produce_options options) {
   check_combination(options, delay_of(options).has_value());
-  const bool is_sent_alone = options.priority >= 0 || !options.transaction.empty();
-  if (options.mode == "batched" && (options.batch > 1 || is_sent_alone)) options.mode = "sync";
+  if (options.mode == "batched" && (options.batch > 1 || !options.transaction.empty()))
+    options.mode = "sync";
   const auto values = client_settings(options);
   auto input = options.source;
   input.body_bytes_max = values.producer.max_message_size;

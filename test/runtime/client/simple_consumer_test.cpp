@@ -160,6 +160,30 @@ TEST_CASE("message types: a topic takes only those that it is for") {
   CHECK(f.sender.send(message{{"later"}, "now"}));
 }
 
+TEST_CASE("priorities: sends that share requests each get the queue of their own") {
+  fixture f;
+  REQUIRE(admin{f.members}.ensure_topic(
+    {"jobs"}, {.read_queues = 3, .write_queues = 3, .type = message_type::priority}));
+  std::vector<message> jobs(300, {{"jobs"}, "a job"});
+  std::vector<std::future<result<send_result>>> results;
+  for (auto& job : jobs) {
+    job.set(property::priority, std::to_string(results.size() % 3));
+    results.push_back(f.sender.send_async(job));
+  }
+  std::set<std::pair<std::int32_t, std::int64_t>> places;
+  for (auto& one : results) {
+    const auto sent = one.get();
+    REQUIRE_MESSAGE(sent, sent.message());
+    CHECK(sent->queue().id.value == std::ssize(places) % 3);
+    REQUIRE(places.emplace(sent->queue().id.value, sent->queue_offset()).second);
+  }
+  CHECK(f.sender.send(std::span{jobs}.first(2)).code() == errc::message_illegal);
+  const auto batch = f.sender.send(std::vector{jobs[2], jobs[5]});
+  REQUIRE_MESSAGE(batch, batch.message());
+  CHECK(batch->back().queue().id.value == 2);
+  CHECK(batch->back().queue_offset() == 101);
+}
+
 TEST_CASE("priorities: the highest is popped first") {
   fixture f;
   REQUIRE(admin{f.members}.ensure_topic(

@@ -171,7 +171,7 @@ TEST_CASE("request_checks: a priority leads to a queue that the topic has") {
     encode_draft(record, d);
     send_batch batch;
     batch.drafts = byte_block{std::move(record)};
-    return queue_by_priority(orders_config(4, write_queues), batch).value;
+    return queue_by_priority(orders_config(4, write_queues), batch)->value;
   };
   CHECK(queue_of("1", 3) == 1);
   CHECK(queue_of("7", 3) == 2);
@@ -179,6 +179,31 @@ TEST_CASE("request_checks: a priority leads to a queue that the topic has") {
   CHECK(queue_of("-1", 3) == 0);
   CHECK(queue_of("urgent", 3) == 0);
   CHECK(queue_of("2", 0) == 0); // it is being emptied
+}
+
+TEST_CASE("request_checks: the messages of a batch have one priority") {
+  const auto queue_of = [](const std::vector<std::string>& priorities) {
+    std::vector<std::uint8_t> records;
+    for (const auto& one : priorities) {
+      std::string properties;
+      if (!one.empty()) append_property(properties, property::priority, one);
+      draft d;
+      d.topic = "orders";
+      d.properties = properties;
+      encode_draft(records, d);
+    }
+    send_batch batch;
+    batch.queue = {1};
+    batch.drafts = byte_block{std::move(records)};
+    return queue_by_priority(orders_config(4, 4), batch);
+  };
+  CHECK(queue_of({"2", "2", "2"})->value == 2);
+  CHECK(queue_of({"", ""})->value == 1);
+  for (const auto& mixed : {std::vector<std::string>{"2", "2", "3"}, {"", "2"}, {"0", ""}}) {
+    const auto queue = queue_of(mixed);
+    REQUIRE_FALSE(queue);
+    CHECK(code_of(queue.error()) == errc::message_illegal);
+  }
 }
 
 TEST_CASE("request_checks: questions about a queue need the topic and the queue") {

@@ -68,6 +68,21 @@ TEST_CASE_FIXTURE(lane_fixture, "send_lane: a batch has one wait flag") {
   CHECK(take_all() == "a bc ");
 }
 
+TEST_CASE_FIXTURE(lane_fixture, "send_lane: a batch has one priority, and chosen queues keep their "
+                                "order") {
+  const auto add_all = [&](bool has_choice) {
+    for (char letter = 'a'; const auto priority : {1, 2, 1, 2, 1, no_priority}) {
+      outgoing send{.bytes = 10, .priority = priority};
+      if (has_choice) send.choice = std::make_unique<queue_choice>();
+      lane.add(std::move(send), std::vector<std::uint8_t>(10, static_cast<std::uint8_t>(letter++)));
+    }
+  };
+  add_all(false);
+  CHECK(take_all() == "ac bd e f ");
+  add_all(true);
+  CHECK(take_all() == "a b c d e f ");
+}
+
 TEST_CASE_FIXTURE(lane_fixture,
                   "send_lane: what is tried again goes first, a lone send stays alone") {
   add('a');
