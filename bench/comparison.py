@@ -5,6 +5,7 @@ from lib import figures
 from lib.processes import FAILURES
 
 OURS = "ours"
+DEFAULT = "default"  # CafMQ with its default settings, where OURS has others
 
 
 class Comparison:
@@ -28,6 +29,7 @@ class Comparison:
                 self._measure(OURS, case.ours, round_number)
                 if case.peer is not None:
                     self._measure(case.peer_key, case.peer, round_number)
+                self._measure(DEFAULT, case.ours, round_number)
         return self.rows(wanted)
 
     def rounds_of(self, key):
@@ -64,11 +66,15 @@ class Comparison:
     def ranges(self, case):
         """The lowest and the highest round of each side, as keys for its row."""
         found = {}
-        for name, key, figure in (("oursRange", OURS, case.ours), ("peerRange", case.peer_key, case.peer)):
+        for name, key, figure in (("oursRange", OURS, case.ours), ("peerRange", case.peer_key, case.peer),
+                                  ("defaultRange", DEFAULT, case.ours)):
             results = self._results.get(key, {}).get(figure.measurement, []) if figure else []
             values = [result[figure.key] / figure.scale for result in results if result is not None]
             found[name] = [min(values), max(values)] if values else None
         return found
+
+    def default(self, case):
+        return self._median(DEFAULT, case.ours)
 
     def rows(self, wanted):
         """What --json writes: an object a case."""

@@ -117,8 +117,7 @@ class JavaSide(Side):
         if not used["consumed"] or used["failed"] > used["sent"] / 20:
             raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
         messages = used["messages"]
-        return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages,
-                "compilerPercent": 100 * used["compilerShare"], **latencies,
+        return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages, **latencies,
                 "anonBytes": sum(memory_bytes(one.pid)["anon"] for one in self.servers)}
 
 

@@ -1,6 +1,7 @@
 """When a side counts as warm, and which rows the manual gets."""
 
 import pathlib
+import re
 import runpy
 
 import performance_page
@@ -29,6 +30,20 @@ def test_the_table_marks_a_side_that_was_not_warm():
     row = {"name": "sent", "unit": "msg/s", "ours": 12, "oursColdShare": None, "peerName": "Peer", "peer": 4, "peerColdShare": 0.2,
            "ratio": 3}
     assert performance_page.table([row]).endswith("| 12 | Peer | 4; not warm, JIT 20 % | 3 |\n")
+
+
+def test_the_last_column_is_the_ratio_of_the_default():
+    unsynced = {"name": "sent", "unit": "msg/s", "ours": 12, "peerName": "Peer", "peer": 4, "default": 6}
+    synced = unsynced | {"ours": 8, "default": None}
+    assert performance_page.table([unsynced, synced]).endswith("| 4 | 3 | 1.5 |\n| sent | msg/s | 8 | Peer | 4 | 2 | 2 |\n")
+
+
+@pytest.mark.parametrize("readme", performance_page.READMES, ids=lambda path: path.name)
+def test_a_readme_has_the_ratios_of_the_manual(readme):
+    text, page = readme.read_text(), (performance_page.DOCS / "performance.md").read_text()
+    blank, count = re.subn(r"-->[\d.]+<!--/-->", "--><!--/-->", text)
+    assert count >= 2
+    assert performance_page.with_headlines(blank, page) == text
 
 
 def test_the_manual_gets_about_fifteen_rows():
