@@ -74,9 +74,10 @@ void add_broker_behavior(field_builder<broker_config>& f) {
            "Maximum number of pulls waiting on one queue; further ones are refused (system busy).");
   f.number("groupMembersMax", &config::group_members_max, "", 1, int32_max,
            "Maximum number of consumers in one group; further ones are refused (system busy).");
-  f.number("queueActorsMax", &config::queue_actors_max, "", 1, int32_max,
-           "Maximum number of queues that the broker serves at once; further ones are refused "
-           "(system busy).");
+  f.number(
+    "queueActorsMax", &config::queue_actors_max, "", 1, int32_max,
+    "Maximum number of queues that are read on the broker; reads of further ones are refused "
+    "(system busy).");
 }
 
 void add_draining(field_builder<broker_config>& f) {

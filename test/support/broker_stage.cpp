@@ -59,13 +59,9 @@ caf::behavior log_stand_in(caf::event_based_actor* self, behind seen) {
   };
 }
 
-caf::behavior queue_stand_in(caf::event_based_actor* self, commit_log_handle log, behind seen) {
+caf::behavior queue_stand_in(caf::event_based_actor* self, behind seen) {
   make_safe(self);
   return {
-    [=](const local_send& batch) -> caf::result<send_receipt> {
-      return self->delegate(log, batch);
-    },
-    [=](const local_oneway& oneway) { self->send(log, oneway); },
     [=](const local_pull& pull) -> caf::result<pulled_messages> {
       seen->pulls.push_back(pull);
       if (pull.from.value > 8)
@@ -240,10 +236,10 @@ void broker_stage::start_broker() {
   parts.topics_version = tables.topics_version();
   parts.topics = tables.topics();
   parts.groups = tables.groups();
-  parts.make_queue = [log = commit_log, known = seen](caf::actor_system& where, const local_queue&,
-                                                      wall_time_ms topic_created) {
+  parts.make_queue = [known = seen](caf::actor_system& where, const local_queue&,
+                                    wall_time_ms topic_created) {
     known->lives.push_back(topic_created);
-    known->queues.push_back(spawn_partial<message_queue_handle>(where, queue_stand_in, log, known));
+    known->queues.push_back(spawn_partial<message_queue_handle>(where, queue_stand_in, known));
     return known->queues.back();
   };
   parts.make_consumer_group = [store = metadata, known = seen](caf::actor_system& where,

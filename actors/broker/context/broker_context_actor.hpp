@@ -76,7 +76,7 @@ public:
   virtual std::int32_t stored_queue_count(const topic_name& topic) const = 0;
   /// Starts the group's actor if there is none.
   virtual void with_group(const group_name& group, on_group then) const = 0;
-  /// Calls `then` when the queues have passed all earlier sends on to the log.
+  /// Calls `then` when the queues have taken all earlier pulls.
   virtual void flush_queues(const topic_name& topic, const std::function<void()>& then) const = 0;
 
   bool serves_groups() const { return !check_role(service::groups); }

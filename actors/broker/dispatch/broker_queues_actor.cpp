@@ -107,9 +107,8 @@ caf::error place_by_content(const topic_config& topic, local_send& batch) {
   return {};
 }
 
-/// Takes room for the batch and finds its queue; the topic is known.
-caf::expected<message_queue_handle> admit(pointer self, const topic_config& topic,
-                                          local_send& batch) {
+/// Takes room for the batch and chooses its queue; the topic is known.
+caf::error admit(pointer self, const topic_config& topic, local_send& batch) {
   auto& broker = self->state;
   batch.is_key_copy = batch.producer_group.value == key_copy_group && is_compacted(topic);
   batch.key_window = batch.is_key_copy ? std::chrono::seconds{} : deduplication_window_of(topic);
@@ -152,13 +151,11 @@ caf::expected<message_queue_handle> admit(pointer self, const topic_config& topi
   if (auto refused = batch.half ? take_halves(self, batch) : take_if_delayed(self, batch))
     return refused;
   if (!stores_nothing) quotas.charge(cost, now);
-  const bool is_put_off = batch.topic != topic.topic;
-  return queue_actor(self, is_put_off ? *broker.topics->table().find(batch.topic) : topic,
-                     batch.queue);
+  return {};
 }
 
 /// The same for messages that a broker has accepted before.
-caf::expected<message_queue_handle> admit_due(pointer self, local_send& batch) {
+caf::error admit_due(pointer self, local_send& batch) {
   auto& broker = self->state;
   const auto* topic = broker.topics->find_open(batch.topic);
   if (topic == nullptr) {
@@ -174,21 +171,17 @@ caf::expected<message_queue_handle> admit_due(pointer self, local_send& batch) {
   batch.was_accepted = true;
   if (batch.type == message_type::transaction) batch.key_window = deduplication_window_of(*topic);
   batch.taken = self->clock().now();
-  if (auto refused = take_room(broker, batch)) return refused;
-  return queue_actor(self, *topic, batch.queue);
+  return take_room(broker, batch);
 }
 
 /// The first send to a topic makes it, where that is allowed, and waits until that is on disk.
-/// `go_on` gets the batch and its queue then, or the reason why not.
+/// `go_on` gets the batch then, and its refusal if there is one.
 template <class GoOn>
 caf::error create_and_send(pointer self, local_send& batch, GoOn go_on) {
   if (auto refused = take_room(self->state, batch)) return refused;
   return self->state.topics->create_by_sending(
     {batch.topic}, [self, batch, go_on](const caf::expected<topic_config>& topic) mutable {
-      if (topic)
-        go_on(batch, admit(self, *topic, batch));
-      else
-        go_on(batch, caf::expected<message_queue_handle>{topic.error()});
+      go_on(batch, topic ? admit(self, *topic, batch) : topic.error());
     });
 }
 
@@ -224,10 +217,10 @@ void respond_when_synced(pointer self, const send_receipt& receipt, send_respond
           });
 }
 
-void store_and_respond(pointer self, const message_queue_handle& queue, local_send& batch,
-                       receipt_steps steps, send_responder promise) {
+void store_and_respond(pointer self, local_send& batch, receipt_steps steps,
+                       send_responder promise) {
   const auto place = batch.queue;
-  make_request(self, queue, caf::infinite, std::move(batch))
+  make_request(self, self->state.parts.commit_log, caf::infinite, std::move(batch))
     .then(
       [=](send_receipt receipt) mutable {
         if (steps.names_queue && receipt.messages.empty()) receipt.queue = place;
@@ -237,11 +230,10 @@ void store_and_respond(pointer self, const message_queue_handle& queue, local_se
       [=](caf::error& why) mutable { promise.deliver(std::move(why)); });
 }
 
-/// The batch goes to its queue, with the promise to answer it, or is refused.
+/// The batch goes to the log, with the promise to answer it, or is refused.
 auto answer_with(pointer self, send_responder promise) {
-  return [self, promise](local_send& waited, caf::expected<message_queue_handle> queue) mutable {
-    if (!queue) {
-      auto why = queue.error();
+  return [self, promise](local_send& waited, caf::error why) mutable {
+    if (why) {
       if (is_layout_error(why) && !waited.charge)
         if (auto refused = take_room(self->state, waited)) why = refused;
       if (is_layout_error(why) && promise.sender() != nullptr)
@@ -252,9 +244,9 @@ auto answer_with(pointer self, send_responder promise) {
     }
     const receipt_steps steps{waited.is_placed, is_from_another_store(waited)};
     if (steps.any() || promise.sender() == nullptr)
-      store_and_respond(self, *queue, waited, steps, promise);
+      store_and_respond(self, waited, steps, promise);
     else
-      promise.sender()->delegate(*queue, std::move(waited));
+      promise.sender()->delegate(self->state.parts.commit_log, std::move(waited));
   };
 }
 
@@ -317,11 +309,11 @@ caf::result<send_receipt> take_send(pointer self, local_send& batch) {
   }
   if (auto refused = check_door(self, batch)) return refused;
   if (const auto* topic = broker.topics->find_open(batch.topic)) {
-    auto queue = admit(self, *topic, batch);
-    if (queue && !batch.is_placed && !is_from_another_store(batch))
-      return self->delegate(*queue, std::move(batch));
+    auto refused = admit(self, *topic, batch);
+    if (!refused && !batch.is_placed && !is_from_another_store(batch))
+      return self->delegate(broker.parts.commit_log, std::move(batch));
     auto placed = self->make_response_promise<send_receipt>();
-    answer_with(self, send_responder{placed})(batch, std::move(queue));
+    answer_with(self, send_responder{placed})(batch, std::move(refused));
     return placed;
   }
   auto promise = self->make_response_promise<send_receipt>();
@@ -354,16 +346,12 @@ void take_oneway(pointer self, local_oneway& oneway) {
   auto refused = is_held ? hold(self, batch, std::nullopt) : check_door(self, batch);
   if (!refused && !is_held) {
     if (const auto* topic = broker.topics->find_open(batch.topic)) {
-      auto queue = admit(self, *topic, batch);
-      if (queue)
-        self->send(*queue, std::move(oneway));
-      else
-        refused = queue.error();
+      refused = admit(self, *topic, batch);
+      if (!refused) self->send(broker.parts.commit_log, std::move(oneway));
     } else {
-      refused = create_and_send(
-        self, batch, [self](local_send& waited, caf::expected<message_queue_handle> queue) {
-          if (queue) self->send(*queue, local_oneway{std::move(waited)});
-        });
+      refused = create_and_send(self, batch, [self](local_send& waited, const caf::error& why) {
+        if (!why) self->send(self->state.parts.commit_log, local_oneway{std::move(waited)});
+      });
     }
   }
   if (refused) drop_oneway(refused);
@@ -371,22 +359,21 @@ void take_oneway(pointer self, local_oneway& oneway) {
 
 caf::result<send_receipt> take_due(pointer self, deliver_due& due) {
   if (due.moves) return move_timers(self, due);
-  auto queue = admit_due(self, due.batch);
-  if (!queue) return queue.error();
+  if (auto refused = admit_due(self, due.batch)) return refused;
   const auto why = self->state.layouts->check_peers(due.batch);
-  if (!why) return self->delegate(*queue, std::move(due.batch));
+  if (!why) return self->delegate(self->state.parts.commit_log, std::move(due.batch));
   auto promise = self->make_response_promise<send_receipt>();
   self->state.layouts->defer(std::move(due.batch), promise, why);
   return promise;
 }
 
 void take_moved(pointer self, local_send& batch, send_promise promise) {
-  if (auto refused = check_duty(self->state, service::storing))
+  auto refused = check_duty(self->state, service::storing);
+  if (!refused) refused = admit_due(self, batch);
+  if (refused)
     promise.deliver(std::move(refused));
-  else if (const auto queue = admit_due(self, batch))
-    store_and_respond(self, *queue, batch, {.syncs = true}, send_responder{promise});
   else
-    promise.deliver(queue.error());
+    store_and_respond(self, batch, {.syncs = true}, send_responder{promise});
 }
 
 caf::expected<message_queue_handle> queue_actor(pointer self, const topic_config& topic,

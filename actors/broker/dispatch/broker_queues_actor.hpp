@@ -42,7 +42,7 @@ void end_retired_queues(pointer self);
 /// False when the dead actor was not a queue.
 bool bury_queue(pointer self, const caf::actor_addr& who);
 
-/// Calls `then` when the queues have passed all earlier sends on to the log.
+/// Calls `then` when the queues have taken all earlier pulls.
 void flush_queues(pointer self, const topic_name& topic, const std::function<void()>& then);
 
 /// The long polls of these groups get an empty response, in the queues from `first` on. Without

@@ -124,10 +124,8 @@ void begin_adoption(pointer self, const ordered_pointer& topic, const queue_layo
     store_layout(self, topic, record);
   };
   topic->is_adopting = true;
-  self->broker.flush_queues(topic->name, [=] {
-    self->broker.request(self->ports.commit_log, sync_log{})
-      .then([=](const log_synced&) { store({}); }, store);
-  });
+  self->broker.request(self->ports.commit_log, sync_log{})
+    .then([=](const log_synced&) { store({}); }, store);
 }
 
 void prune_and_end_round(pointer self, const ordered_pointer& topic, const std::string& problem) {

@@ -12,9 +12,7 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/support/hosted_actor.hpp"
 #include "actors/support/safe_actor.hpp"
-#include "messages/local_send.hpp"
 #include "messages/message_carrier.hpp"
-#include "messages/send_receipt.hpp"
 #include "messages/storing.hpp"
 
 namespace cafmq::light_pulls {
@@ -109,9 +107,6 @@ inbox::behavior_type light_queues_actor(pointer self, light_queues_parts parts) 
   const auto* to = &self->state.parts;
   self->send(to->commit_log, watch_queue{all_light_queues()});
   return {
-    // Only what has waited for an ordinary topic with such a name, from before enableLmq.
-    [=](local_send& batch) { return self->delegate(to->commit_log, std::move(batch)); },
-    [=](local_oneway& oneway) { self->send(to->commit_log, std::move(oneway)); },
     [=](local_pull& pull) { return take_pull(self, pull); },
     [=](const get_queue_bounds& query) { return self->delegate(to->cold_reader, query); },
     [=](const search_offset& query) { return self->delegate(to->cold_reader, query); },

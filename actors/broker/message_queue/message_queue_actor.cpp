@@ -15,10 +15,8 @@
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "messages/controlling.hpp"
-#include "messages/local_send.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/queue_bounds.hpp"
-#include "messages/send_receipt.hpp"
 #include "messages/storing.hpp"
 
 namespace cafmq::queue {
@@ -238,10 +236,6 @@ inbox::behavior_type message_queue_actor(pointer self, std::size_t waiting_pulls
   state.waiting = pull_wait_list{waiting_pulls_max};
   self->send(state.parts.commit_log, watch_queue{state.parts.queue});
   return {
-    [=](local_send& batch) {
-      return self->delegate(self->state.parts.commit_log, std::move(batch));
-    },
-    [=](local_oneway& oneway) { self->send(self->state.parts.commit_log, std::move(oneway)); },
     [=](local_pull& pull) { return take_pull(self, pull); },
     [=](const get_queue_bounds& query) {
       return self->delegate(self->state.parts.cold_reader, query);

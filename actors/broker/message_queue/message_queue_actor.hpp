@@ -29,8 +29,8 @@ struct message_queue_parts {
   std::function<queue_offset()> shown_max{}; ///< with `readers`: behind the last visible message
 };
 
-/// Starts a queue: sends go on to the commit log, which answers them; pulls are read from the
-/// store, and wait here when there is nothing to read yet. It asks the commit log for
+/// Starts a queue: pulls are read from the store, and wait here when there is nothing to read yet.
+/// Sends do not pass it. It asks the commit log for
 /// `queue_advanced` by itself. Answers say which life of the queue their offsets belong to, and a
 /// pull that brings an offset of an earlier life learns where to go on (history_changed). An exit
 /// message ends it and answers the waiting pulls with service_not_available.

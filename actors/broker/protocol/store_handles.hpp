@@ -5,16 +5,15 @@
 namespace cafmq {
 
 // clang-format off
-/// One queue of a broker: order, waiting pulls.
+/// One queue of a broker, with its waiting pulls.
 using message_queue_handle = typed_handle<
-  struct send_receipt(struct local_send), void(struct local_oneway),
   struct pulled_messages(struct local_pull), struct queue_bounds(struct get_queue_bounds),
   struct found_offset(struct search_offset), void(struct queue_advanced),
   void(struct end_waiting_pulls)>;
 
 /// The only writer of a broker's store. Detached, or on the test scheduler in simulations.
 using commit_log_handle = typed_handle<
-  send_receipt(local_send), void(local_oneway), void(struct watch_queue),
+  struct send_receipt(struct local_send), void(struct local_oneway), void(struct watch_queue),
   struct store_status(struct get_store_status), struct queues_removed(struct remove_queues),
   struct log_synced(struct sync_log), struct log_extent(struct lead_log),
   log_extent(struct begin_copy), struct copy_appended(struct append_copy),

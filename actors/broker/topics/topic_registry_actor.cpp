@@ -396,10 +396,8 @@ void topic_registry::run_missed_deletion(const delete_topic& request) {
         then(why);
   };
   // The topic is closed, so after this the log has all its sends.
-  broker_.flush_queues(topic, [=, this] {
-    broker_.request(ports_.commit_log, sync_log{})
-      .then([=](const log_synced&) { decide({}); }, [=](const caf::error& why) { decide(why); });
-  });
+  broker_.request(ports_.commit_log, sync_log{})
+    .then([=](const log_synced&) { decide({}); }, [=](const caf::error& why) { decide(why); });
 }
 
 caf::result<deletion_recorded> topic_registry::record(const record_deletion& request) {

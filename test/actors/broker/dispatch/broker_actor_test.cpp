@@ -31,7 +31,9 @@ TEST_CASE_FIXTURE(running, "broker: a send reaches the log and is answered by it
   REQUIRE(seen->stored.size() == 1);
   CHECK(seen->stored.front().queue.value == 3);
   CHECK(gauge->used() == 0);
-  send(batch("orders", 3));
+  CHECK(seen->queues.empty());
+  for (int i = 0; i < 2; ++i)
+    REQUIRE(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {3}}));
   CHECK(seen->queues.size() == 1); // one actor a queue
 }
 
@@ -81,10 +83,14 @@ TEST_CASE("M10 broker: beyond its queue actors a broker is busy") {
   config.queue_actors_max = 2;
   running stage{config};
   REQUIRE(stage.create(stage.topic("orders")));
-  CHECK(stage.send(stage.batch("orders", 0)));
-  CHECK(stage.send(stage.batch("orders", 1)));
-  CHECK(stage.refusal(stage.batch("orders", 2)) == errc::system_busy);
-  CHECK(stage.send(stage.batch("orders", 1)));
+  const auto read = [&](std::int32_t queue) {
+    return stage.system.ask<queue_bounds>(stage.broker, get_queue_bounds{{"orders"}, {queue}});
+  };
+  CHECK(read(0));
+  CHECK(read(1));
+  CHECK(code_of(read(2).error()) == errc::system_busy);
+  CHECK(read(1));
+  CHECK(stage.send(stage.batch("orders", 2)));
 }
 
 TEST_CASE_FIXTURE(running, "M12 broker: the first send makes its topic, on disk, with 4 queues") {
@@ -118,9 +124,9 @@ TEST_CASE_FIXTURE(running, "broker: one-way sends are stored or dropped, and nev
 
 TEST_CASE_FIXTURE(running, "broker: a dead queue actor is made anew when it is next needed") {
   REQUIRE(create(topic("orders")));
-  send(batch("orders"));
+  REQUIRE(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {0}}));
   system.kill(seen->queues.front());
-  CHECK(send(batch("orders")));
+  CHECK(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {0}}));
   CHECK(seen->queues.size() == 2);
   CHECK(system.ask<broker_status>(broker, get_broker_status{})->queues == 1);
 }
@@ -200,6 +206,7 @@ TEST_CASE_FIXTURE(running,
                   "broker: it ends, with its queues, when the commit log or metadata dies") {
   for (auto is_log : {true, false}) {
     REQUIRE(send(batch("orders")));
+    REQUIRE(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {0}}));
     if (is_log)
       system.kill(commit_log);
     else

@@ -69,6 +69,7 @@ TEST_CASE_FIXTURE(with_topics, "M12 broker: shrunk write queues can still be rea
 
 TEST_CASE_FIXTURE(with_topics, "broker: a deleted topic is gone with its queues, and stays so") {
   REQUIRE(send(batch("orders")));
+  REQUIRE(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {0}}));
   CHECK(system.ask<topic_deleted>(broker, delete_topic{{"orders"}}));
   CHECK(seen->removed.count({"orders"}) == 1);
   CHECK(code_of(show("orders").error()) == errc::topic_not_exist);
@@ -83,13 +84,17 @@ TEST_CASE_FIXTURE(with_topics, "broker: a deleted topic is gone with its queues,
 
 TEST_CASE_FIXTURE(with_topics,
                   "broker: queues of a topic that is made again know that it is another") {
-  REQUIRE(send(batch("orders")));
+  const auto send_and_read = [&] {
+    REQUIRE(send(batch("orders")));
+    REQUIRE(system.ask<queue_bounds>(broker, get_queue_bounds{{"orders"}, {0}}));
+  };
+  send_and_read();
   REQUIRE(system.ask<topic_deleted>(broker, delete_topic{{"orders"}}));
-  REQUIRE(send(batch("orders")));
+  send_and_read();
   REQUIRE(seen->lives.size() == 2);
   CHECK(seen->lives[0] < seen->lives[1]);
   restart_broker(caf::exit_reason::kill);
-  REQUIRE(send(batch("orders")));
+  send_and_read();
   CHECK(seen->lives.at(2) == seen->lives[1]);
 }
 

@@ -5,7 +5,6 @@
 
 #include "actors/broker/message_queue/message_queue_actor.hpp"
 #include "messages/codec/java_hash.hpp"
-#include "messages/local_send.hpp"
 #include "messages/queue_bounds.hpp"
 #include "messages/send_receipt.hpp"
 #include "messages/storing.hpp"
@@ -90,15 +89,6 @@ struct fixture {
 TEST_CASE_FIXTURE(fixture, "message_queue: asks the commit log to be told, when it starts") {
   REQUIRE(commit_log.last<watch_queue>());
   CHECK(commit_log.last<watch_queue>()->queue == local_queue{{"orders"}, {2}});
-}
-
-TEST_CASE_FIXTURE(fixture, "message_queue: sends go on to the commit log") {
-  local_send batch;
-  batch.topic = {"orders"};
-  system.request_from<send_receipt>(consumer, queue, batch);
-  system.send_from(consumer, queue, local_oneway{batch});
-  CHECK(commit_log.last<local_send>()->topic == topic_name{"orders"});
-  CHECK(commit_log.last<local_oneway>());
 }
 
 TEST_CASE_FIXTURE(fixture, "message_queue: what is there is answered at once, and counted") {

@@ -107,7 +107,7 @@ struct fixture : broker_part {
 
   fixture() { system.settle(); }
   send_receipt send(const texts& bodies, std::string_view tag = {}) {
-    auto receipt = system.ask<send_receipt>(queue, make_batch(bodies, tag));
+    auto receipt = system.ask<send_receipt>(commit_log, make_batch(bodies, tag));
     REQUIRE(receipt);
     return *receipt;
   }
