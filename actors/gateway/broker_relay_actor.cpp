@@ -416,8 +416,8 @@ void broker_relay::run(std::uint64_t id, std::uint32_t number) {
   caf::expected<principal> who =
     link.facts.is_trusted ? principal::unrestricted() : principal::guest();
   if (link.may_have_users)
-    who = principal::authenticate(link.users.rules,
-                                  {from.user, link.port.client_address(), from.is_signed_with});
+    who = principal::authenticate(
+      link.users.rules, {from.user, link.port.client_address(), std::cref(from.is_signed_with)});
   if (!who) {
     link.port.log_refusal(from.user, who.error());
     return fail(id, who.error());

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "messages/ids.hpp"
+
 namespace cafmq::gateway {
 
 /// How a client is connected to its proxy.
@@ -20,6 +22,7 @@ struct caller {
   std::string user{};
   std::function<bool(std::string_view)> is_signed_with = [](std::string_view) { return false; };
   std::string language{}; ///< of its gRPC SDK
+  client_id client{};     ///< likewise
 };
 
 } // namespace cafmq::gateway

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <cstdint>
 #include <openssl/crypto.h>
+#include <tuple>
+#include <utility>
 
 #include "messages/remoting/signature.hpp"
 
@@ -73,7 +75,7 @@ std::string hex_digits(std::string_view bytes) {
 }
 
 /// A client signs the same text for a whole second, so each thread keeps its last result.
-std::string signature_of(std::string_view date_time, std::string_view secret) {
+const std::string& signature_of(std::string_view date_time, std::string_view secret) {
   struct signed_text {
     std::string date_time, secret, signature;
   };
@@ -86,7 +88,8 @@ std::string signature_of(std::string_view date_time, std::string_view secret) {
 
 /// Go's SDK appends "//Rocketmq" to the user. Go and Python write lower-case digits.
 caller caller_of(const call_headers& headers) {
-  if (headers.authorization.empty()) return {.language = headers.language};
+  if (headers.authorization.empty())
+    return {.language = headers.language, .client = {headers.client}};
   std::string stated{part_after(headers.authorization, "Signature=", ", ")};
   std::ranges::transform(stated, stated.begin(), [](char digit) {
     return digit >= 'a' && digit <= 'f' ? static_cast<char>(digit - 'a' + 'A') : digit;
@@ -94,11 +97,21 @@ caller caller_of(const call_headers& headers) {
   return {std::string{part_after(headers.authorization, "Credential=", ",/")},
           [stated, text = headers.date_time](std::string_view secret) {
             if (stated.empty() || text.empty() || secret.empty()) return false;
-            const auto right = signature_of(text, secret);
+            const auto& right = signature_of(text, secret);
             return right.size() == stated.size()
                    && CRYPTO_memcmp(right.data(), stated.data(), right.size()) == 0;
           },
-          headers.language};
+          headers.language,
+          {headers.client}};
+}
+
+const std::shared_ptr<const caller>& caller_cache::of(std::shared_ptr<const call_headers> headers) {
+  const auto parts = [](const call_headers& one) {
+    return std::tie(one.authorization, one.date_time, one.client, one.language);
+  };
+  if (headers_ && parts(*headers_) == parts(*headers)) return caller_;
+  headers_ = std::move(headers);
+  return caller_ = std::make_shared<const caller>(caller_of(*headers_));
 }
 
 } // namespace cafmq::gateway::grpc

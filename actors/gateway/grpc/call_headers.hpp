@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,8 +29,19 @@ struct call_headers {
 /// A header that cannot be read names no user.
 caller caller_of(const call_headers& headers);
 
-/// Upper case; empty if OpenSSL fails.
-std::string signature_of(std::string_view date_time, std::string_view secret);
+/// The calls of a connection share their caller while their headers name the same one. It is still
+/// authenticated for each call.
+class caller_cache {
+public:
+  const std::shared_ptr<const caller>& of(std::shared_ptr<const call_headers> headers);
+
+private:
+  std::shared_ptr<const call_headers> headers_;
+  std::shared_ptr<const caller> caller_;
+};
+
+/// Upper case; empty if OpenSSL fails. It is valid until this thread's next call.
+const std::string& signature_of(std::string_view date_time, std::string_view secret);
 
 /// Upper case.
 std::string hex_digits(std::string_view bytes);

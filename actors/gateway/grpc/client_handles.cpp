@@ -13,7 +13,12 @@ namespace {
 
 template <class... Numbers>
 std::string handle_text(const broker_name& broker, Numbers... numbers) {
-  return (... + (std::to_string(numbers) + " ")) + broker.value;
+  constexpr std::size_t usual_number_bytes = 12;
+  std::string text;
+  text.reserve(sizeof...(numbers) * usual_number_bytes + broker.value.size());
+  (text.append(std::to_string(numbers)).push_back(' '), ...);
+  text += broker.value;
+  return text;
 }
 
 template <class Number>

@@ -98,10 +98,10 @@ void parse_and(pointer self, const call& to, const std::string& bytes) {
     return finish(self, to.stream, call_status::resource_exhausted,
                   "the request has too many bytes besides message bodies; the limit is 1 MiB in a "
                   "send of up to 1024 messages, and 256 KiB in other calls");
-  Request request;
-  if (!request.ParseFromString(bytes))
+  on_stack<Request> request;
+  if (!request->ParseFromString(bytes))
     return finish(self, to.stream, call_status::internal, "the request is not valid protobuf");
-  Serve(self, to, request);
+  Serve(self, to, *request);
 }
 
 /// Early SDKs, such as Java's 5.0.3, name their waiting time only in the settings.
@@ -246,7 +246,7 @@ session_inbox::behavior_type session_actor(pointer self, session_parts parts) {
     [=](const forwarded_output& what) { take_forwarded(self, what); },
     [=](const forwarded_cancel& what) { take_forwarded(self, what); },
     [=](const forwarded_half& what) {
-      ensure_producer(self, {0, what.client, what.from, {}}, what.user, what.topic, true);
+      ensure_producer(self, {0, what.from, {}}, what.user, what.topic, true);
     },
     [=](const forwarder_closed& what) {
       forget_connection(self, self->current_sender()->id(), what.is_broken);
@@ -283,10 +283,7 @@ void serve(pointer self, call_event event, std::shared_ptr<memory_lease> memory)
   if (event.is_end) return finish(self, stream, call_status::internal, "the call has no request");
   const auto timeout =
     is_stream ? settings_limit : std::min(headers.timeout.value_or(call_limit), call_limit);
-  call to{stream,
-          {headers.client},
-          std::make_shared<const caller>(caller_of(headers)),
-          deadline_of(timeout, self->clock().now()),
+  call to{stream, session.callers.of(event.headers), deadline_of(timeout, self->clock().now()),
           std::move(memory)};
   if (!is_stream && stream > 0)
     session.open_bytes += session.open_calls[stream] = event.message.size();

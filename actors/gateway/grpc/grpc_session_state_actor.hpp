@@ -15,6 +15,7 @@
 #include "actors/gateway/grpc/grpc_session_actor.hpp"
 #include "actors/gateway/grpc/http2_transport.hpp"
 #include "actors/gateway/grpc/lite_translation.hpp"
+#include "actors/gateway/grpc/on_stack.hpp"
 #include "actors/gateway/grpc/wire_values.hpp"
 #include "actors/gateway/send_admission.hpp"
 #include "actors/rules/renewals.hpp"
@@ -48,7 +49,6 @@ struct forwarded_cancel {
 };
 /// The producer has stored a half message, so it must get the checks of that topic.
 struct forwarded_half {
-  client_id client;
   std::shared_ptr<const caller> from;
   principal user;
   topic_name topic;
@@ -90,7 +90,6 @@ using pointer = session_inbox::stateful_pointer<session_state>;
 /// Below 0: another session has forwarded it.
 struct call {
   stream_id stream = 0;
-  client_id client;
   std::shared_ptr<const caller> from;
   time_point deadline;                         ///< a little before the client's own
   std::shared_ptr<memory_lease> memory{};      ///< for what is made of the request
@@ -108,7 +107,7 @@ struct member_key {
 };
 
 inline member_key key_of(const call& to, const group_name& group) {
-  return {to.from->user, to.client, group};
+  return {to.from->user, to.from->client, group};
 }
 
 /// As in `join_producer_group`.
@@ -189,6 +188,7 @@ struct session_state {
   std::optional<session_parts> parts;
   std::optional<broker_relay> relay;
   http2_transport transport;
+  caller_cache callers;
   std::map<stream_id, std::size_t> open_calls; ///< with the bytes of their requests
   std::size_t open_bytes = 0;                  ///< their sum
   std::size_t unsettled_bytes = 0;             ///< of input, as the connection counts it
@@ -314,7 +314,7 @@ void join_again(pointer self, const topic_name& topic);
 void forget_silent_members(pointer self);
 void note_replacement(pointer self, const member_replaced& notification);
 /// For what the session does in the name of a member.
-call own_call(pointer self, const member_key& key, const member& who);
+call own_call(pointer self, const member& who);
 
 // Producers.
 void take_send(pointer self, const call& to, pb::SendMessageRequest& request);

@@ -7,6 +7,7 @@
 #include <nghttp2/nghttp2.h>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 
 namespace cafmq::gateway::grpc {
@@ -412,13 +413,17 @@ std::vector<char> http2_transport::take_output() {
 }
 
 void http2_transport::serialize() {
+  constexpr std::size_t usual_output_bytes = std::size_t{32} * 1024, usual_frames_bytes = 512;
   for (;;) {
     const std::uint8_t* bytes = nullptr;
     const auto size = nghttp2_session_mem_send(session_, &bytes);
     if (size < 0 && problem_.empty()) problem_ = nghttp2_strerror(static_cast<int>(size));
     if (size <= 0) return;
     const auto text = text_of(bytes, static_cast<std::size_t>(size));
-    serialized_.insert(serialized_.end(), text.begin(), text.end());
+    if (serialized_.empty())
+      serialized_.reserve(text.size() + std::min(unsent_bytes_, usual_output_bytes)
+                          + usual_frames_bytes);
+    append_bytes(serialized_, text);
   }
 }
 

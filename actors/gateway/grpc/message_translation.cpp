@@ -179,7 +179,9 @@ verdict check_user_properties(const pb::Message& message) {
 
 std::string properties_of(const pb::Message& message, std::string_view peer) {
   const auto& own = message.system_properties();
+  constexpr std::size_t usual_bytes = 160;
   std::string block;
+  block.reserve(usual_bytes);
   const auto add = [&](std::string_view name, std::string_view value) {
     if (!value.empty()) append_property(block, name, value);
   };

@@ -118,7 +118,7 @@ void begin_stopping(pointer self) {
         },
         attempt);
     };
-    at_all_brokers(self, own_call(self, key, known), replica_use::reader, topics, step,
+    at_all_brokers(self, own_call(self, known), replica_use::reader, topics, step,
                    [](const caf::error&) {});
   }
 }

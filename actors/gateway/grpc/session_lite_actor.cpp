@@ -99,7 +99,7 @@ bool is_lite_consumer(const member& who) {
 
 void take_lite_sync(pointer self, const call& to, pb::SyncLiteSubscriptionRequest& request) {
   sync_lite_topics change;
-  change.client = to.client;
+  change.client = to.from->client;
   if (const auto found = read_lite_sync(request, change); !found.is_ok())
     return respond(self, to, found);
   const auto wanted = std::make_shared<const sync_lite_topics>(std::move(change));

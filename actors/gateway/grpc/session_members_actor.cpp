@@ -194,7 +194,7 @@ void forget_members(pointer self, const std::vector<member_key>& keys) {
              "this client sends no heartbeats here");
     if (ends) continue;
     if (gone.replaced.empty()) release_messages(self, key, gone); // else it lives at another proxy
-    leave(self, own_call(self, key, gone), key, gone, [](const caf::error&) {});
+    leave(self, own_call(self, gone), key, gone, [](const caf::error&) {});
   }
 }
 
@@ -218,7 +218,7 @@ void add_topic(pointer self, const call& to, const principal& user, const member
 void for_each_role(
   pointer self, const call& to, const std::function<permission_check(const member_key&)>& check_of,
   const std::function<void(const member_key&, const principal&, const on_error&)>& step) {
-  const auto roles = roles_of(self, to.from->user, to.client);
+  const auto roles = roles_of(self, to.from->user, to.from->client);
   const auto answer = [=](const caf::error& why) { respond(self, to, verdict_of(why)); };
   if (roles.empty()) // Go's SDK sends a heartbeat before it repeats its settings
     return when_permitted(
@@ -251,7 +251,7 @@ void refuse_settings(pointer self, const call& to, const verdict& why) {
   if (status != call_status::permission_denied && is_open(self, to.stream)
       && audit::may_warn(self->clock().now(), "settings from " + self->state.parts->place.host,
                          why.reason))
-    log::warn("client-not-joined", "the settings of gRPC client ", to.client,
+    log::warn("client-not-joined", "the settings of gRPC client ", to.from->client,
               " are refused: ", audit::bounded(why.reason));
   finish(self, to.stream, status, why.reason);
 }
@@ -329,8 +329,8 @@ member* find_member(pointer self, const member_key& key) {
   return found == self->state.members.end() ? nullptr : &found->second;
 }
 
-call own_call(pointer self, const member_key& key, const member& who) {
-  return {0, key.client, who.from, self->clock().now() + own_call_limit};
+call own_call(pointer self, const member& who) {
+  return {0, who.from, self->clock().now() + own_call_limit};
 }
 
 void take_telemetry(pointer self, const call& to, pb::TelemetryCommand& command) {
@@ -404,11 +404,11 @@ void ensure_producer(pointer self, const call& to, const principal& user, const 
   if (auto* known = find_member(self, key); known != nullptr && known->topics.contains(topic))
     return note_call(self, *known, to, user);
   if (const auto owner = claim_client(self, to)) {
-    if (is_half) self->send(owner, forwarded_half{to.client, to.from, user, topic});
+    if (is_half) self->send(owner, forwarded_half{to.from, user, topic});
     return;
   }
-  add_topic(self, {to.stream, to.client, to.from, self->clock().now() + own_call_limit}, user, key,
-            {topic}, [](const caf::error&) {});
+  add_topic(self, {to.stream, to.from, self->clock().now() + own_call_limit}, user, key, {topic},
+            [](const caf::error&) {});
 }
 
 void take_heartbeat(pointer self, const call& to) {
@@ -479,7 +479,7 @@ void forget_connection(pointer self, caf::actor_id connection, bool is_broken) {
 void join_again(pointer self, const topic_name& topic) {
   for (const auto& [key, known] : self->state.members)
     if (known.topics.contains(topic))
-      join(self, own_call(self, key, known), key, {topic}, [](const caf::error&) {});
+      join(self, own_call(self, known), key, {topic}, [](const caf::error&) {});
 }
 
 void note_replacement(pointer self, const member_replaced& notification) {
@@ -498,7 +498,7 @@ void forget_silent_members(pointer self) {
   // Checks must not count for a producer that has lost its stream. Its heartbeats may go elsewhere.
   for (const auto& [key, known] : self->state.members)
     if (!known.joined.empty() && !is_open(self, known.telemetry))
-      join(self, own_call(self, key, known), key, names_in(known.topics), [](const caf::error&) {});
+      join(self, own_call(self, known), key, names_in(known.topics), [](const caf::error&) {});
 }
 
 } // namespace cafmq::gateway::grpc

@@ -61,9 +61,9 @@ struct receive {
 };
 
 void write_status(pointer self, const receive& wanted, const verdict& status) {
-  pb::ReceiveMessageResponse response;
-  write(*response.mutable_status(), status);
-  write_to(self, wanted.to.stream, response);
+  on_stack<pb::ReceiveMessageResponse> response;
+  write(*response->mutable_status(), status);
+  write_to(self, wanted.to.stream, *response);
 }
 
 /// Python's push consumer drops a response without the timestamp.
@@ -84,9 +84,8 @@ bool is_resent(const receive& wanted, const local_queue& queue) {
 }
 
 /// `failures`: since the record was stored.
-pb::ReceiveMessageResponse response_with(const receive& wanted, const record_view& record,
-                                         const delivery& what, std::int32_t failures) {
-  pb::ReceiveMessageResponse response;
+void write_message(pb::ReceiveMessageResponse& response, const receive& wanted,
+                   const record_view& record, const delivery& what, std::int32_t failures) {
   write(*response.mutable_message(), record);
   auto& own = *response.mutable_message()->mutable_system_properties();
   own.set_receipt_handle(encode_delivery(what));
@@ -99,7 +98,6 @@ pb::ReceiveMessageResponse response_with(const receive& wanted, const record_vie
   own.set_delivery_attempt(static_cast<std::int32_t>(std::min<std::int64_t>(
     std::int64_t{std::max(record.reconsume_times, 0)} + failures + 1, INT32_MAX)));
   write(*own.mutable_invisible_duration(), wanted.pop.invisible);
-  return response;
 }
 
 /// Each broker lets a consumer have one single delivery, and a crash must not count for two.
@@ -149,18 +147,19 @@ void deliver(pointer self, const receive& wanted, const relay_attempt& attempt,
         || unsent_bytes(self, wanted.to.stream) > unread_messages_bytes_max)
       return unsent.receipts.push_back(receipt);
     const delivery what{broker, receipt, visible_at};
-    auto response =
-      response_with(wanted, record, what, popped.failures_before(receipt.offset, receipt.delivery));
-    if (!fit_for(sdk, *response.mutable_message())) {
+    on_stack<pb::ReceiveMessageResponse> response;
+    write_message(*response, wanted, record, what,
+                  popped.failures_before(receipt.offset, receipt.delivery));
+    if (!fit_for(sdk, *response->mutable_message())) {
       log::warn("message-not-deliverable", "the SDK of client ", wanted.pop.client, " in group ",
                 wanted.pop.group, " cannot take message ",
-                response.message().system_properties().message_id(),
+                response->message().system_properties().message_id(),
                 ": its body is too large or corrupt");
       if (is_in_runs) held.insert(message_group);
       return unfit.receipts.push_back(receipt);
     }
     if (sent++ == 0) write_status(self, wanted, {});
-    write_delivery(self, wanted, response, what, popped.is_single);
+    write_delivery(self, wanted, *response, what, popped.is_single);
   });
   if (sent == 0)
     write_status(
@@ -333,7 +332,7 @@ verdict read_receive(const pb::ReceiveMessageRequest& request, const subscriptio
   result.renews = request.auto_renew();
   auto& message = result.pop;
   message.group.value = request.group().name();
-  message.client = result.to.client;
+  message.client = result.to.from->client;
   message.topic = topic.topic;
   message.prefetches = result.renews;
   message.filter = result.filter.filter();

@@ -24,10 +24,9 @@ verdict verdict_of_send(send_status status) {
 }
 
 /// A repeat gets the receipt of its first copy.
-pb::SendMessageResponse send_response(const checked_send& send, const session_facts& facts,
-                                      const send_receipt& receipt, const sent_messages& sent,
-                                      bool is_half) {
-  pb::SendMessageResponse result;
+void write_receipt(pb::SendMessageResponse& result, const checked_send& send,
+                   const session_facts& facts, const send_receipt& receipt,
+                   const sent_messages& sent, bool is_half) {
   write(*result.mutable_status(), verdict_of_send(receipt.status));
   stored_message next{{}, receipt.first_offset, receipt.first_position};
   for (std::size_t i = 0; i < send.messages.size(); ++i, ++next.offset.value) {
@@ -45,7 +44,6 @@ pb::SendMessageResponse send_response(const checked_send& send, const session_fa
     entry.set_offset(one.offset.value);
     entry.set_recall_handle(recall_handle_of(sent, receipt, facts));
   }
-  return result;
 }
 
 /// Whether an id that comes again from this client is a retry. The Rust SDK never retries. With it
@@ -176,16 +174,18 @@ void take_send(pointer self, const call& to, pb::SendMessageRequest& request) {
     auto& batch = std::get<local_send>(prepared->letter);
     batch.layout = send->layout;
     batch.deadline = to.deadline;
-    if (has_own_ids(*to.from, *send)) batch.sender_code = sender_code_of(to.client.value);
+    if (has_own_ids(*to.from, *send)) batch.sender_code = sender_code_of(to.from->client.value);
     batch.id_brokers = send->id_brokers;
     const bool is_half = batch.half;
     if (is_half) {
-      batch.sender = to.client.value;
+      batch.sender = to.from->client.value;
       batch.application = application_of(*to.from);
     }
     attempt.send(std::move(*prepared), [=](const send_receipt& receipt, const sent_messages& sent) {
       if (!attempt.succeed()) return;
-      respond(self, to, send_response(*send, attempt.facts(), receipt, sent, is_half));
+      on_stack<pb::SendMessageResponse> response;
+      write_receipt(*response, *send, attempt.facts(), receipt, sent, is_half);
+      respond(self, to, *response);
       ensure_producer(self, to, attempt.who(), send->topic, is_half);
     });
   };
@@ -254,8 +254,7 @@ void pass_check(pointer self, const check_transactions& check) {
   }
   if (key == nullptr) return;
   const auto& asked = session.members.at(*key);
-  auto wanted =
-    request_for(self, own_call(self, *key, asked), topic, replica_use::master, check.broker);
+  auto wanted = request_for(self, own_call(self, asked), topic, replica_use::master, check.broker);
   wanted.from = asked.telemetry_from; // who reads the stream
   wanted.failed = [=, telemetry = asked.telemetry](const caf::error& why) {
     if (code_of(why) == errc::no_permission)

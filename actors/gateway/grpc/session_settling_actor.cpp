@@ -107,33 +107,34 @@ using ack_entries = std::vector<std::pair<pb::Status*, delivery>>;
 
 /// Pre: all are of one broker and topic. A repeated acknowledgement succeeds within its invisible
 /// time, but only if the broker verifies that the message is finished: its pop may be lost instead.
-void settle_acks(pointer self, const call& to, const group_name& group, const ack_entries& entries,
+void settle_acks(pointer self, const call& to, const group_name& group, ack_entries some,
                  pop_outcome outcome, const countdown& open) {
+  if (some.empty()) return open.finish();
+  const auto entries = std::make_shared<const ack_entries>(std::move(some));
+  const auto& first = entries->front().second;
   CAFMQ_EXPENSIVE_ASSERT(std::ranges::all_of(
-    entries, [&](const auto& one) { return one.second.broker == entries.front().second.broker; }));
-  if (entries.empty()) return open.finish();
+    *entries, [&](const auto& one) { return one.second.broker == first.broker; }));
   settle_popped messages{group, {}, outcome};
-  for (const auto& one : entries)
+  for (const auto& one : *entries)
     messages.receipts.push_back(one.second.receipt);
   const auto settled = [=](const popped_settled& result) {
     ack_entries repeated;
-    for (std::int32_t index = 0; const auto& one : entries) {
+    for (std::int32_t index = 0; const auto& one : *entries) {
       if (!std::ranges::binary_search(result.late, index++)) continue;
       if (outcome == pop_outcome::done && self->state.parts->clock() < one.second.visible_at)
         repeated.push_back(one);
       else
         write(*one.first, final_refusal(self, to, group, outcome));
     }
-    settle_acks(self, to, group, repeated, pop_outcome::verify, open);
+    settle_acks(self, to, group, std::move(repeated), pop_outcome::verify, open);
   };
   const auto failed = [=](const caf::error& why) {
     if (planted(bug::confirm_unapplied_ack)) return open.finish();
-    for (const auto& one : entries)
+    for (const auto& one : *entries)
       write(*one.first, verdict_of_settling(self, to, group, outcome, why));
     open.finish();
   };
-  settle(self, to, entries.front().second.broker, std::move(messages), settled, failed,
-         entries.front().second.visible_at);
+  settle(self, to, first.broker, std::move(messages), settled, failed, first.visible_at);
 }
 
 std::optional<delivery> delivery_in(const group_name& group, const pb::Resource& topic,
@@ -185,7 +186,7 @@ void respond_to_acks(pointer self, const call& to, pb::AckMessageResponse& respo
 /// Each try takes the renewals that are left then, so it cannot undo a backoff of the client.
 void renew_at(pointer self, const member_key& key, const topic_name& topic,
               const broker_name& broker) {
-  auto wanted = request_for(self, own_call(self, key, self->state.members.at(key)), topic,
+  auto wanted = request_for(self, own_call(self, self->state.members.at(key)), topic,
                             replica_use::reader, broker);
   wanted.run = [=](const relay_attempt& attempt) {
     const auto now = self->clock().now();
@@ -236,8 +237,8 @@ void take_ack(pointer self, const call& to, pb::AckMessageRequest& request) {
   }
   const countdown open{by_broker.size(),
                        [=](const caf::error&) { respond_to_acks(self, to, *response); }};
-  for (const auto& [place, entries] : by_broker)
-    settle_acks(self, to, group, entries, pop_outcome::done, open);
+  for (auto& [place, entries] : by_broker)
+    settle_acks(self, to, group, std::move(entries), pop_outcome::done, open);
 }
 
 void take_change(pointer self, const call& to, pb::ChangeInvisibleDurationRequest& request) {
@@ -267,7 +268,7 @@ void take_dead_letter(pointer self, const call& to,
 
 void give_back(pointer self, const call& from, const broker_name& broker, settle_popped messages) {
   if (messages.receipts.empty()) return;
-  const call own{0, from.client, from.from, self->clock().now() + upkeep_interval};
+  const call own{0, from.from, self->clock().now() + upkeep_interval};
   settle(
     self, own, broker, std::move(messages), [](const popped_settled&) {}, [](const caf::error&) {});
 }
@@ -290,7 +291,7 @@ void release_messages(pointer self, const member_key& key, const member& gone) {
   for (const auto& [place, one] : gone.renewals)
     receipts[{std::get<topic_name>(place), std::get<broker_name>(place)}].push_back(one.receipt);
   for (auto& [place, some] : receipts)
-    give_back(self, own_call(self, key, gone), place.second,
+    give_back(self, own_call(self, gone), place.second,
               {key.group, std::move(some), pop_outcome::again, release_delay, true});
 }
 

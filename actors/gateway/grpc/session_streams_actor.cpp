@@ -166,14 +166,14 @@ client_identity identity_of(pointer self, const std::string& user, const client_
 bool forward_to_owner(pointer self, const call& to) {
   auto& session = self->state;
   const auto own = session.members.lower_bound(key_of(to, {}));
-  const bool is_own = own != session.members.end() && own->first.client == to.client
+  const bool is_own = own != session.members.end() && own->first.client == to.from->client
                       && own->first.user == to.from->user;
   session_inbox owner;
   if (const auto begun = session.outgoing.find(to.stream); begun != session.outgoing.end())
     owner = begun->second.owner;
   else if (!is_own)
     owner = caf::actor_cast<session_inbox>(
-      session.parts->clients->owner_of(identity_of(self, to.from->user, to.client)));
+      session.parts->clients->owner_of(identity_of(self, to.from->user, to.from->client)));
   if (!owner || owner.id() == self->id()) return false;
   forward(self, to, owner);
   return true;
@@ -181,7 +181,7 @@ bool forward_to_owner(pointer self, const call& to) {
 
 session_inbox claim_client(pointer self, const call& to) {
   auto& clients = *self->state.parts->clients;
-  const auto client = identity_of(self, to.from->user, to.client);
+  const auto client = identity_of(self, to.from->user, to.from->client);
   for (;;) {
     const auto address = clients.claim(client, self->address());
     if (address == self->address()) return {};

@@ -64,6 +64,25 @@ TEST_CASE("call_headers: the signature is accepted as each SDK writes it") {
   CHECK_FALSE(caller_of(call_headers{}).is_signed_with(""));
 }
 
+TEST_CASE("call_headers: calls share a caller only while they name the same one") {
+  call_headers usual{"/a", "client-1", "Credential=ann, Signature=" + signature_of("noon", "key"),
+                     "noon"};
+  caller_cache cache;
+  const auto caller_with = [&](std::string call_headers::*field, std::string value) {
+    auto headers = usual;
+    headers.*field = std::move(value);
+    cache.of(std::make_shared<const call_headers>(usual));
+    return cache.of(std::make_shared<const call_headers>(headers));
+  };
+  const auto first = caller_with(&call_headers::path, "/b");
+  CHECK(first->is_signed_with("key"));
+  CHECK(caller_with(&call_headers::path, "/c") == first);
+  CHECK(caller_with(&call_headers::client, "client-2")->client.value == "client-2");
+  CHECK(caller_with(&call_headers::language, "RUST")->language == "RUST");
+  CHECK(caller_with(&call_headers::authorization, "Credential=bob")->user == "bob");
+  CHECK_FALSE(caller_with(&call_headers::date_time, "night")->is_signed_with("key"));
+}
+
 TEST_CASE("call_headers: a timeout has up to eight digits and a unit") {
   const auto timeout = [](std::string_view text) {
     call_headers headers;
