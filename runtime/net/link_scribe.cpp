@@ -4,7 +4,6 @@
 #include <caf/io/network/stream_impl.hpp>
 #include <caf/make_counted.hpp>
 #include <caf/policy/tcp.hpp>
-#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -32,6 +31,8 @@ namespace network = caf::io::network;
 using network::rw_state;
 
 constexpr std::size_t large_turn_bytes = std::size_t{16} * 1024;
+/// More is written at once, while it is in the CPU cache.
+constexpr std::size_t gathered_bytes_max = std::size_t{64} * 1024;
 
 struct discarding_policy : caf::policy::tcp {
   static rw_state write_some(std::size_t& result, network::native_socket, const void*,
@@ -45,17 +46,13 @@ class link_stream : public network::stream {
 public:
   link_stream(network::default_multiplexer& backend, network::native_socket socket, writing when)
       : stream(backend, socket),
-        backlog_(when == writing::in_pauses ? backlog_of(backend) : nullptr),
+        backlog_(when == writing::each_turn ? backlog_of(backend) : nullptr),
         budget_(when == writing::at_once ? client_budget_of(backend) : nullptr), when_(when) {
     policy_.is_direct = when == writing::at_once;
   }
 
   void handle_event(network::operation what) override {
     if (what == network::operation::read) return read_turn();
-    if (what == network::operation::write) {
-      gathered_ = flushes_;
-      flushes_ = 0;
-    }
     const auto next_bytes = wr_buf().size();
     handle_event_impl(what, policy_);
     if (what != network::operation::write) return;
@@ -90,13 +87,23 @@ public:
 
   void flush(const manager_ptr& manager) {
     if (wr_buf().empty()) return; // CAF also flushes after each read
+    auto* loop = when_ == writing::each_turn ? event_loop::current() : nullptr;
+    if (loop != &backend() || wr_buf().size() >= gathered_bytes_max) return write_now(manager);
+    if (std::exchange(is_write_due_, true)) return;
+    loop->at_end_of_turn([this, manager] {
+      is_write_due_ = false;
+      if (!manager->detached()) write_now(manager);
+    });
+  }
+
+  void write_now(const manager_ptr& manager) {
+    if (wr_buf().empty()) return;
     owner_ = manager.get();
     flushed_bytes_ = wr_buf().size();
     if (!state_.writing) policy_.unwritten = flushed_bytes_;
     stream::flush(manager);
     report_backlog(false);
-    ++flushes_;
-    if (!state_.writing || waits_for_loop() || (when_ == writing::in_pauses && !is_pause())) return;
+    if (!state_.writing || waits_for_loop()) return;
     policy_.is_early = true;
     handle_event(network::operation::write);
     policy_.is_early = false;
@@ -161,17 +168,8 @@ private:
     backlog_.report(fd(), policy_.unwritten + wr_buf().size(), has_sent);
   }
 
-  bool is_pause() {
-    if (flushes_ > 1 || gathered_ > 1) return false;
-    const auto now = std::chrono::steady_clock::now();
-    if (now - last_early_ < pause) return false;
-    last_early_ = now;
-    return true;
-  }
   /// The loop may hold an event for the writer, who must be there then.
   bool waits_for_loop() const { return (eventbf() & EPOLLOUT) != 0; }
-
-  static constexpr std::chrono::microseconds pause{50};
 
   link_transport policy_;
   backlog_entry backlog_;
@@ -181,9 +179,7 @@ private:
   std::size_t read_bytes_ = 0;
   std::size_t flushed_bytes_ = 0;
   writing when_;
-  std::size_t flushes_ = 0;  // since the last write
-  std::size_t gathered_ = 0; // by the last write
-  std::chrono::steady_clock::time_point last_early_;
+  bool is_write_due_ = false;
 };
 
 class link_scribe : public basp_scribe {
@@ -210,6 +206,7 @@ public:
   std::vector<char>& wr_buf() override { return stream_.wr_buf(); }
   std::vector<char>& rd_buf() override { return stream_.rd_buf(); }
   void graceful_shutdown() override {
+    stream_.write_now(this);
     stream_.graceful_shutdown();
     detach(&stream_.backend(), false);
   }
@@ -249,7 +246,7 @@ caf::io::scribe_ptr new_native_scribe(network::multiplexer& backend, network::na
                                       link_transport transport) {
   if (auto loop = acquire_link_loop(backend.system()))
     return make_offloaded_scribe(backend, std::move(loop), socket, std::move(transport));
-  auto scribe = new_link_scribe(backend, socket, writing::in_pauses);
+  auto scribe = new_link_scribe(backend, socket, writing::each_turn);
   scribe->policy() = std::move(transport);
   return scribe;
 }
@@ -299,7 +296,7 @@ caf::io::scribe_ptr make_native_scribe(network::multiplexer& backend, tls_socket
 }
 
 caf::io::scribe_ptr make_tls_scribe(network::multiplexer& backend, tls_socket& verified) {
-  auto scribe = new_link_scribe(backend, verified.release_socket(), writing::in_pauses);
+  auto scribe = new_link_scribe(backend, verified.release_socket(), writing::each_turn);
   scribe->policy().tls = std::make_unique<tls_transport>(verified.release_session());
   return scribe;
 }

@@ -12,16 +12,16 @@ namespace cafmq {
 class tls_socket;
 
 enum class writing : std::uint8_t {
-  in_pauses, ///< where much is written, it gathers
+  each_turn, ///< the small outputs of a turn of the loop are one write
   at_once,   ///< the caller has gathered it, and reads only with `at_most`
 };
 
 /// A connection that owns `socket`. It does what CAF's own does with a third of
-/// the system calls: it reads ahead, and what follows a pause is written at once, without asking
-/// the loop first.
+/// the system calls: it reads ahead, and writes without waiting for the loop to find the socket
+/// writable.
 caf::io::scribe_ptr make_link_scribe(caf::io::network::multiplexer& backend,
                                      caf::io::network::native_socket socket,
-                                     writing when = writing::in_pauses);
+                                     writing when = writing::each_turn);
 
 /// The same for a verified connection, whose socket and session it takes.
 caf::io::scribe_ptr make_tls_scribe(caf::io::network::multiplexer& backend, tls_socket& verified);

@@ -114,6 +114,8 @@ void event_loop::serve() {
     for (int round = 0; round < rounds_per_turn_max && has_jobs(); ++round)
       if (!run_round()) return;
     if (!run_deferred()) return;
+    for (const auto& write : std::exchange(writes_, {}))
+      write();
     handle_internal_events();
     // Only our own handlers are left when the supervisor has closed CAF's pipe.
     if (num_socket_handlers() == (timers_ ? 2 : 1)) break;

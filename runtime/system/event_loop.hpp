@@ -66,6 +66,10 @@ public:
   /// that has the loop may call it, so no disk job.
   void defer(std::function<void()> action) { deferred_.push_back(std::move(action)); }
 
+  /// Runs `write` before the sockets are polled again, so that it has all output of this turn. It
+  /// must wake no actor. The same threads may call it as `defer`.
+  void at_end_of_turn(std::function<void()> write) { writes_.push_back(std::move(write)); }
+
   /// For a socket's handler, outside any actor: runs the actors that are ready now, up to the first
   /// that may wait for the disk.
   void run_ready_actors();
@@ -153,6 +157,7 @@ private:
   busy_poll busy_poll_;
   client_read_budget client_budget_;
   std::deque<std::function<void()>> deferred_;
+  std::vector<std::function<void()>> writes_;
   std::optional<std::chrono::steady_clock::time_point> deferred_since_; // the last turn left some
   std::shared_ptr<link_backlog> backlog_ = std::make_shared<link_backlog>();
 

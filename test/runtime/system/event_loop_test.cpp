@@ -142,6 +142,19 @@ TEST_CASE_FIXTURE(stage, "event_loop: deferred work runs in order, after other j
   CHECK(order == std::vector{1, 2, 3, 4});
 }
 
+TEST_CASE_FIXTURE(stage, "event_loop: a write runs after the jobs of its turn, before any sleep") {
+  std::promise<std::string> written;
+  std::string output;
+  loop.post([&] {
+    loop.at_end_of_turn([&] { written.set_value(output); });
+    output += "first";
+    loop.post([&] { output += " second"; });
+  });
+  auto result = written.get_future();
+  REQUIRE(result.wait_for(30s) == std::future_status::ready);
+  CHECK(result.get() == "first second");
+}
+
 TEST_CASE_FIXTURE(stage, "event_loop: a busy actor does not starve deferred work") {
   busy_actor busy{loop, 100};
   std::size_t turns_before = 0;
