@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/gateway/send_preparation.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/byte_block.hpp"
 #include "messages/send_receipt.hpp"
 
@@ -79,7 +80,7 @@ public:
     same->batch.count += one.count;
     same->batch.deadline = std::max(same->batch.deadline, batch.deadline);
     same->members.push_back(std::move(one));
-    same->drafts.insert(same->drafts.end(), drafts.begin(), drafts.end());
+    append_bytes(same->drafts, drafts);
   }
   /// In the order of their first members.
   std::vector<run> take() { return std::exchange(runs_, {}); }

@@ -9,6 +9,7 @@
 #include "actors/rules/light_rules.hpp"
 #include "actors/rules/name_rules.hpp"
 #include "actors/security/authorization.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/compression.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
@@ -61,7 +62,7 @@ found_messages records_where(const byte_block& records, Keeps keeps) {
   byte_block::bytes bytes;
   bytes.reserve(size);
   for (const auto one : kept)
-    bytes.insert(bytes.end(), one.begin(), one.end());
+    append_bytes(bytes, one);
   return {count, byte_block{std::move(bytes)}};
 }
 

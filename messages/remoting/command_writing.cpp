@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cstring>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/remoting/command.hpp"
 #include "messages/remoting/frame.hpp"
@@ -12,7 +13,7 @@ namespace cafmq::remoting {
 namespace {
 
 [[gnu::noinline]] void put(std::vector<char>& out, std::string_view text) {
-  out.insert(out.end(), text.begin(), text.end());
+  append_bytes(out, text);
 }
 
 /// Eight bytes at a time: subtracting `bound` from a smaller byte sets its high bit.

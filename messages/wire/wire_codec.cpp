@@ -1,10 +1,11 @@
 #include "messages/wire/wire_codec.hpp"
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq::wire {
 
 void writer::append(const void* bytes, std::size_t size) {
-  const auto* first = static_cast<const char*>(bytes);
-  out_.insert(out_.end(), first, first + size);
+  append_bytes(out_, std::string_view{static_cast<const char*>(bytes), size});
 }
 
 void writer::write_bytes(const void* bytes, std::size_t size) {

@@ -1,11 +1,16 @@
 #include "runtime/client/outbox.hpp"
 
+#include <algorithm>
+
 namespace cafmq {
 
 namespace {
 
 /// A send joins the run of its topic when that is among so many last ones.
 constexpr std::size_t runs_searched = 8;
+/// Blocks of this size are reused. One that grew with the backlog would be copied at each doubling,
+/// and get new pages from the kernel each time.
+constexpr std::size_t run_bytes_max = std::size_t{56} * 1024;
 
 } // namespace
 
@@ -21,8 +26,14 @@ outbox::put_result outbox::await_room(std::unique_lock<std::mutex>& lock, const 
 outgoing_run& outbox::run_of(const topic_name& topic) {
   std::size_t searched = 0;
   for (auto run = runs_.rbegin(); run != runs_.rend() && searched < runs_searched;
-       ++run, ++searched)
-    if (run->topic == topic) return *run;
+       ++run, ++searched) {
+    if (run->topic != topic) continue;
+    if (run->sends.empty() || run->drafts.size() + run->sends.back().bytes <= run_bytes_max)
+      return *run;
+    last_run_bytes_ = run_bytes_max;
+    last_run_sends_ = run->sends.size();
+    break;
+  }
   auto& run = runs_.emplace_back(outgoing_run{topic, {}, {}});
   run.drafts.reserve(last_run_bytes_);
   run.sends.reserve(last_run_sends_);
@@ -32,7 +43,7 @@ outgoing_run& outbox::run_of(const topic_name& topic) {
 std::vector<outgoing_run> outbox::take() {
   std::lock_guard lock{mutex_};
   woken_ = false;
-  last_run_bytes_ = runs_.size() == 1 ? runs_.front().drafts.size() : 0;
+  last_run_bytes_ = runs_.size() == 1 ? std::min(runs_.front().drafts.size(), run_bytes_max) : 0;
   last_run_sends_ = runs_.size() == 1 ? runs_.front().sends.size() : 0;
   return std::exchange(runs_, {});
 }

@@ -21,6 +21,7 @@
 #include "actors/support/audit_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/lag.hpp"
 #include "messages/message_carrier.hpp"
 #include "messages/remoting/codes.hpp"
@@ -184,7 +185,7 @@ bool understand(connection_pointer self, const std::vector<char>& received,
     return false;
   }
   if (!state.tls) {
-    said.insert(said.end(), received.begin(), received.end());
+    append_bytes(said, received);
     return true;
   }
   const bool is_well =
@@ -295,7 +296,7 @@ gateway::admitted_frames refuse_requests(connection_pointer self, std::span<cons
     if (passes_routes && !request->is_answer()
         && request->code == static_cast<int>(remoting::request_code::get_topic_route)) {
       const auto frame = frames.first(request->frame_bytes);
-      passed.frames.insert(passed.frames.end(), frame.begin(), frame.end());
+      append_bytes(passed.frames, frame);
       ++passed.count;
     } else if (!request->is_oneway() && !request->is_answer() && !must_hide_refusal(*request)) {
       remoting::append_answer(output.frames, {request->format, request->opaque},
@@ -382,7 +383,7 @@ void take_or_defer(connection_pointer self, const std::vector<char>& received) {
       return take_bytes(self, received);
     loop->defer(notifier<handshake_due>(self));
   }
-  state.hello.insert(state.hello.end(), received.begin(), received.end());
+  append_bytes(state.hello, received);
   if (state.hello.size() > client_reading::read_bytes_max) begin_handshake(self);
 }
 
@@ -391,7 +392,7 @@ void take_start(connection_pointer self, std::vector<char>& start,
                 const std::vector<char>& received) {
   using enum proxy_header::kind;
   auto& state = self->state;
-  start.insert(start.end(), received.begin(), received.end());
+  append_bytes(start, received);
   const auto header = read_proxy_header({start.data(), start.size()});
   if (header.state == incomplete) return;
   if (header.state != absent) {
@@ -434,7 +435,7 @@ void take_output(connection_pointer self, client_output& output) {
     else if (buffer.empty())
       buffer = std::move(output.frames);
     else
-      buffer.insert(buffer.end(), output.frames.begin(), output.frames.end());
+      append_bytes(buffer, output.frames);
     self->flush(state.socket);
     if (buffer.empty()) state.unread_bytes = bytes_being_written(*state.scribe);
   }

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/append_bytes.hpp"
 #include "messages/send_result.hpp"
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/retransmission_limit.hpp"
@@ -117,7 +118,7 @@ private:
           == network::rw_state::failure)
         return end();
       if (size == 0) break;
-      received_.insert(received_.end(), piece.data(), piece.data() + size);
+      append_bytes(received_, std::span{piece}.first(size));
     }
     dispatch();
   }
@@ -149,7 +150,7 @@ private:
     }
     for (const auto& one : taken_)
       if (const auto* bytes = std::get_if<std::vector<char>>(&one))
-        outbound_.insert(outbound_.end(), bytes->begin(), bytes->end());
+        append_bytes(outbound_, *bytes);
       else
         std::get<remote_message>(one).serialize(backend(), outbound_);
     backlog_.report(fd(), unwritten_ + outbound_.size(), false);
@@ -191,7 +192,7 @@ private:
     {
       const std::lock_guard lock{mutex_};
       has_ended_ = true;
-      inbound_.insert(inbound_.end(), received_.begin(), received_.end());
+      append_bytes(inbound_, received_);
       taken_.swap(queued_);
     }
     taken_.clear();

@@ -18,6 +18,7 @@
 #include "actors/client/remoting/remoting_connector_actor.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/safe_actor.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/lag.hpp"
 #include "messages/remoting/frame.hpp"
 #include "runtime/net/dial.hpp"
@@ -61,14 +62,16 @@ using line_pointer = caf::stateful_actor<line_state, io::broker>*;
 void write(line_pointer self, std::vector<char> frames) {
   auto& state = self->state;
   if (!state.socket) {
-    state.waiting.insert(state.waiting.end(), frames.begin(), frames.end());
+    append_bytes(state.waiting, frames);
     return;
   }
   auto& buffer = self->wr_buf(*state.socket);
-  if (buffer.empty() && frames.size() > line_read_bytes_min)
+  // A buffer that has grown stays, since the next one would grow again, into new pages.
+  if (buffer.empty() && frames.size() > line_read_bytes_min
+      && buffer.capacity() < 2 * frames.size())
     buffer = std::move(frames);
   else
-    buffer.insert(buffer.end(), frames.begin(), frames.end());
+    append_bytes(buffer, frames);
   self->flush(*state.socket);
 }
 

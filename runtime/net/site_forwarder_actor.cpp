@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/support/safe_actor.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/lag.hpp"
 #include "runtime/net/dial_backoff.hpp"
 #include "runtime/net/link_scribe.hpp"
@@ -73,7 +74,7 @@ void write_waiting(pointer self) {
   auto& state = self->state;
   if (!state.socket || state.waiting.empty()) return;
   auto& buffer = self->wr_buf(*state.socket);
-  buffer.insert(buffer.end(), state.waiting.begin(), state.waiting.end());
+  append_bytes(buffer, state.waiting);
   state.waiting.clear();
   self->flush(*state.socket);
   settle(self, buffer.size() + bytes_being_written(*state.scribe));
@@ -124,7 +125,7 @@ caf::behavior forwarder_actor(pointer self, const parts& own) {
       auto& state = self->state;
       if (input.is_stopping || !state.own.target->is_on()) return self->quit();
       state.unsettled += input.frames.size();
-      state.waiting.insert(state.waiting.end(), input.frames.begin(), input.frames.end());
+      append_bytes(state.waiting, input.frames);
       write_waiting(self);
     },
     [=](const io::new_data_msg& notification) {

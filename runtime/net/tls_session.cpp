@@ -5,6 +5,8 @@
 #include <openssl/ssl.h>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq {
 
 namespace {
@@ -23,8 +25,7 @@ int read_wire(BIO* bio, char* to, std::size_t size, std::size_t* read) {
 }
 
 int write_wire(BIO* bio, const char* from, std::size_t size, std::size_t* written) {
-  auto& out = *wire_of(bio).out;
-  out.insert(out.end(), from, from + size);
+  append_bytes(*wire_of(bio).out, std::string_view{from, size});
   *written = size;
   return 1;
 }

@@ -6,6 +6,7 @@
 #include "actors/rules/renewals.hpp"
 #include "actors/support/expensive_checks.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/append_bytes.hpp"
 
 namespace cafmq {
 
@@ -187,7 +188,7 @@ void delivery_table::deliver(response& to, queue_offset offset,
                              std::span<const std::uint8_t> record, std::uint32_t order) {
   // M13: nobody else has it.
   CAFMQ_EXPENSIVE_ASSERT(!is_hidden(offset));
-  to.records.insert(to.records.end(), record.begin(), record.end());
+  append_bytes(to.records, record);
   auto& one = open_[offset];
   to.is_single = one.goes_singly(to.wanted);
   to.last = offset;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq {
 
 void due_batches::add(due_message message, bool may_be_there, log_position waited_at) {
@@ -17,7 +19,7 @@ void due_batches::add(due_message message, bool may_be_there, log_position waite
     return;
   }
   ++last->count;
-  last->drafts.insert(last->drafts.end(), message.draft.begin(), message.draft.end());
+  append_bytes(last->drafts, message.draft);
 }
 
 void due_batches::add_committed(due_message message, bool may_be_there, log_position half) {

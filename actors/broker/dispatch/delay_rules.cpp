@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/duration_text.hpp"
@@ -69,7 +70,7 @@ caf::expected<byte_block::bytes> waiting_drafts(const local_send& batch, std::in
                      + static_cast<std::size_t>(std::max<std::int64_t>(growth, 0) * batch.count));
     } else {
       if (std::ssize(*waiting) - checked.size != growth) return mixed_delays(batch);
-      result.insert(result.end(), waiting->begin(), waiting->end());
+      append_bytes(result, *waiting);
     }
     rest = rest.subspan(static_cast<std::size_t>(checked.size));
   }

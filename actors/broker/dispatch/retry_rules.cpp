@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/rules/group_rules.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/delayed_records.hpp"
 #include "messages/codec/message_id.hpp"
 #include "messages/codec/properties.hpp"
@@ -125,7 +126,7 @@ caf::expected<std::vector<local_send>> retry_batches(const local_return& returne
     auto draft = draft_of(checked.record, returned, plan);
     if (!draft) return std::move(draft.error());
     if (count > 0 && drafts.size() + draft->size() > bytes_max) close();
-    drafts.insert(drafts.end(), draft->begin(), draft->end());
+    append_bytes(drafts, *draft);
     ++count;
     rest = rest.subspan(static_cast<std::size_t>(checked.size));
   }

@@ -8,6 +8,7 @@
 #include "actors/broker/store/log/unit_record.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/crc32.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/filter/property_filter.hpp"
@@ -101,7 +102,7 @@ public:
 
 private:
   void finish_run() {
-    bytes_.insert(bytes_.end(), run_.begin(), run_.end());
+    append_bytes(bytes_, run_);
     run_ = {};
   }
 
@@ -250,7 +251,7 @@ caf::expected<void> collect_from_tier(const store_contents& contents, const loca
     if (reply.count++ == 0)
       records.reserve(static_cast<std::size_t>(
         std::min<std::int64_t>(std::ssize(record) * request.count_max, request.bytes_max)));
-    records.insert(records.end(), record.begin(), record.end());
+    append_bytes(records, record);
     return true;
   };
   while (const auto copy = contents.sealed.popped.find(*catalog, {queue, reply.next}))

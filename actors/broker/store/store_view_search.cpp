@@ -14,6 +14,7 @@
 #include "actors/broker/store/store_view.hpp"
 #include "actors/broker/store/tier/tier_reading.hpp"
 #include "messages/admin.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/java_hash.hpp"
 #include "messages/codec/key_copies.hpp"
@@ -362,7 +363,7 @@ caf::expected<new_key_copies> without_outdated_copies(const store_contents& cont
       result.receipt = {send_status::send_ok, own.offset, own.position, own.store_timestamp};
       continue;
     }
-    drafts.insert(drafts.end(), bytes.begin(), bytes.end());
+    append_bytes(drafts, bytes);
     ++batch.count;
   }
   batch.drafts = byte_block{std::move(drafts)};

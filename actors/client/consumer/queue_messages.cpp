@@ -4,6 +4,7 @@
 
 #include "actors/client/consumer/queue_consumer.hpp"
 #include "config/planted_bug.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/duration_text.hpp"
 #include "messages/names.hpp"
@@ -420,7 +421,7 @@ void queue_consumer::send_back(time_point now, consumer_effects& out) {
         || (!offsets.empty() && records.size() + bytes.size() > letter_bytes))
       return false;
     offsets.push_back(one.offset);
-    records.insert(records.end(), bytes.begin(), bytes.end());
+    append_bytes(records, bytes);
     return true;
   });
   is_returning_ = true;

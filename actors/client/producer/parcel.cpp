@@ -1,5 +1,7 @@
 #include "actors/client/producer/parcel.hpp"
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq {
 
 std::vector<parcel> parcel::split(std::size_t longest) && {
@@ -23,7 +25,7 @@ std::vector<parcel> parcel::split(std::size_t longest) && {
     rest = rest.subspan(own.size());
     if (send.gone || run.size() == longest) end_run();
     if (send.gone) continue;
-    records.insert(records.end(), own.begin(), own.end());
+    append_bytes(records, own);
     run.push_back(std::move(send));
   }
   end_run();

@@ -303,7 +303,9 @@ send_batcher::batch send_batcher::make_batch(lane& of) {
   request.queue = of.queue.id;
   request.count = 0;
   of.keeps_order = false;
+  auto earliest_deadline = time_point::max();
   for (const auto& send : content.sends) {
+    earliest_deadline = std::min(earliest_deadline, send.deadline);
     request.count += send.count;
     of.keeps_order |= send.choice != nullptr && send.holds_room && config_.block_when_full;
     if (has_message_group(send)) request.layout = of.layout;
@@ -315,7 +317,7 @@ send_batcher::batch send_batcher::make_batch(lane& of) {
   request.repeated = content.lost_at.has_value();
   ++of.in_flight;
   ++of.broker->in_flight;
-  flights_.emplace(result.number, flight{&of, std::move(content)});
+  flights_.emplace(result.number, flight{&of, std::move(content), {}, earliest_deadline});
   return result;
 }
 

@@ -200,6 +200,7 @@ private:
     lane* to = nullptr;
     parcel content;
     std::optional<time_point> hollow_since{}; // nobody waits for it any more
+    time_point earliest_deadline{};           // a lower bound, because deadlines can be extended
   };
 
   /// Which brokers a send may go to when one has failed.

@@ -339,6 +339,7 @@ void send_batcher::expire_lane(lane& of, time_point now) {
 void send_batcher::expire_flights(time_point now) {
   std::vector<std::uint64_t> hopeless;
   for (auto& [number, request] : flights_) {
+    if (request.content.open > 0 && now < request.earliest_deadline) continue;
     auto& to = *request.to;
     request.content.take_if([&](const outgoing& send) { return send.deadline <= now; },
                             [&](outgoing send, std::span<const std::uint8_t>) {

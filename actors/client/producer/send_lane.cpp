@@ -5,6 +5,8 @@
 #include <ranges>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq {
 
 bool gathering::takes(const outgoing& send, std::size_t bytes_max) const {
@@ -15,7 +17,7 @@ bool gathering::takes(const outgoing& send, std::size_t bytes_max) const {
 }
 
 void gathering::add(outgoing send, std::span<const std::uint8_t> records) {
-  drafts.insert(drafts.end(), records.begin(), records.end());
+  append_bytes(drafts, records);
   earliest_deadline = std::min(earliest_deadline, send.deadline);
   sends.push_back(std::move(send));
 }

@@ -5,6 +5,7 @@
 
 #include "actors/gateway/proxy_routing.hpp"
 #include "actors/support/expensive_checks.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/digest.hpp"
 #include "messages/remoting/bodies.hpp"
@@ -139,7 +140,7 @@ void proxy_table::take_reply(const remoting::command& reply, const remoting::ans
   const auto relayed = relayed_requests_.take_reply(reply);
   if (!relayed || link_of(relayed->tunnel) == nullptr) return;
   auto& frames = frames_for(relayed->tunnel, false);
-  frames.insert(frames.end(), relayed->frame.begin(), relayed->frame.end());
+  append_bytes(frames, relayed->frame);
 }
 
 /// A request that names no broker must not go to the only known one when there are two.
@@ -151,7 +152,7 @@ void proxy_table::respond(request_id id, std::string_view frame) {
   const auto ended = requests_.take(id);
   auto& output = effects_.output;
   if (!ended.to.is_oneway && !(ended.to.hides_refusal && is_refusal(frame)))
-    output.frames.insert(output.frames.end(), frame.begin(), frame.end());
+    append_bytes(output.frames, frame);
   output.settled_bytes += ended.to.request_bytes;
 }
 
@@ -330,7 +331,7 @@ void proxy_table::take_output(tunnel_id tunnel, std::span<const char> frames, ti
       std::size_t{4}
       + load_big_endian<std::uint32_t>(reinterpret_cast<const std::uint8_t*>(frames.data())));
     if (!frame) // the properties of a reply need not be UTF-8
-      effects_.output.frames.insert(effects_.output.frames.end(), bytes.begin(), bytes.end());
+      append_bytes(effects_.output.frames, bytes);
     else if (frame->is_answer())
       take_response(*link, *frame, now);
     else
@@ -479,7 +480,7 @@ void proxy_table::send_held(broker_tunnel& link, time_point now) {
     const bool may_be_resent =
       one.route.repeats == repetition::deduplicated && now < link.rejoined_at;
     auto& frames = frames_for(link.tunnel, requests_.may_be_done(id) || may_be_resent);
-    frames.insert(frames.end(), one.frame.begin(), one.frame.end());
+    append_bytes(frames, one.frame);
     link.sent.emplace(one.to.opaque, id);
     if (one.is_for_one()) requests_.set_deadline(id, now + response_limit);
   }

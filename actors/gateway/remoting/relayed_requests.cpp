@@ -3,6 +3,8 @@
 #include <iterator>
 #include <string>
 
+#include "messages/append_bytes.hpp"
+
 namespace cafmq::gateway {
 
 namespace {
@@ -22,7 +24,7 @@ remoting::command_fields copied_fields(const remoting::command& from) {
 void relayed_requests::append_for_client(std::vector<char>& frames, std::uint64_t tunnel,
                                          const remoting::command& request) {
   if (request.is_oneway()) {
-    frames.insert(frames.end(), request.frame.begin(), request.frame.end());
+    append_bytes(frames, request.frame);
     return;
   }
   if (open_.size() == relayed_requests_max) open_.erase(std::prev(open_.end()));

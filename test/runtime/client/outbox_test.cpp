@@ -58,6 +58,21 @@ TEST_CASE_FIXTURE(fixture, "outbox: the sends of a topic stay together and in or
   CHECK(box.take().size() == 21);
 }
 
+TEST_CASE_FIXTURE(fixture, "outbox: a backlog is kept in small runs, in order") {
+  std::vector<std::size_t> sizes, found;
+  for (std::size_t size = 900; size < 1'200; ++size) {
+    sizes.push_back(size);
+    put(size, false);
+    put(1, false, "bills");
+  }
+  for (const auto& run : box.take()) {
+    CHECK(run.drafts.size() <= 64 * 1'024);
+    for (const auto& send : run.sends)
+      if (run.topic.value == "orders") found.push_back(send.bytes);
+  }
+  CHECK(found == sizes);
+}
+
 TEST_CASE_FIXTURE(fixture, "outbox: without room by count or bytes a send is refused") {
   for (int i = 0; i < 4; ++i)
     CHECK(put(10) == left);

@@ -8,6 +8,7 @@
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/log/record_verification.hpp"
 #include "actors/support/log.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/send_receipt.hpp"
 
@@ -152,7 +153,7 @@ caf::expected<byte_block> light_queues::number(const local_send& batch) {
     rest = rest.subspan(bytes.size());
     const auto names = find_property(record.properties, light_names_property);
     if (!names_light_queue(names)) {
-      drafts.insert(drafts.end(), bytes.begin(), bytes.end());
+      append_bytes(drafts, bytes);
       continue;
     }
     if (!batch.was_accepted)

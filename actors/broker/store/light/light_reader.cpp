@@ -6,6 +6,7 @@
 #include "actors/broker/store/log/log_gaps.hpp"
 #include "actors/broker/store/queue_reading.hpp"
 #include "actors/broker/store/store_view.hpp"
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/record_checksum.hpp"
 #include "messages/filter/property_filter.hpp"
@@ -26,7 +27,7 @@ void append_as_light(byte_block::bytes& to, std::span<const std::uint8_t> record
                      queue_offset offset) {
   constexpr std::size_t queue_id_at = 12;
   const auto start = to.size();
-  to.insert(to.end(), record.begin(), record.end());
+  append_bytes(to, record);
   store_big_endian(to.data() + start + queue_id_at, std::int32_t{0});
   store_big_endian(to.data() + start + record_at::queue_offset, offset.value);
 }

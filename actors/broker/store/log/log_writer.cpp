@@ -3,6 +3,7 @@
 #include <cassert>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/record.hpp"
 #include "messages/errors.hpp"
 
@@ -52,7 +53,7 @@ std::span<std::uint8_t> log_writer::append(std::span<const std::uint8_t> records
   assert(end_ - written_ == std::ssize(gathered_) + std::ssize(borrowed_));
   copy_borrowed();
   const auto at = gathered_.size();
-  gathered_.insert(gathered_.end(), records.begin(), records.end());
+  append_bytes(gathered_, records);
   end_ = end_ + static_cast<std::int64_t>(records.size());
   return std::span{gathered_}.subspan(at);
 }
@@ -68,7 +69,7 @@ void log_writer::append_borrowed(std::span<const std::uint8_t> records) {
 
 void log_writer::copy_borrowed() {
   const auto bytes = std::exchange(borrowed_, {});
-  gathered_.insert(gathered_.end(), bytes.begin(), bytes.end());
+  append_bytes(gathered_, bytes);
 }
 
 void log_writer::drop_last(std::size_t bytes) {

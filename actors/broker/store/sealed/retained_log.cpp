@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/record.hpp"
 
 namespace cafmq {
@@ -98,7 +99,7 @@ std::vector<std::uint8_t> retained_set::between(log_position begin, log_position
       const auto record = (*file)->in_log_order(rank);
       if (record.unit.position >= end || std::ssize(records) >= bytes_max) return records;
       if (check_record(record.bytes, body_check::crc).kind == record_kind::valid)
-        records.insert(records.end(), record.bytes.begin(), record.bytes.end());
+        append_bytes(records, record.bytes);
     }
   return records;
 }
