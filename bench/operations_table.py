@@ -76,6 +76,11 @@ LITE_TOPICS = {"__LITE_TOPIC": "room-#64"}
 ONE_KEY = {"KEYS": "order"}
 ONE_TERM = "price > 10"
 FIVE_TERMS = "price > 10 AND price < 100 AND region IN ('eu', 'ch') AND kind = 'book' AND TAGS IS NOT NULL"
+JSON = "the client writes an object with all fields for each message"
+TRANSACTION = "the half message and the decision are two requests in turn; a command has one in flight, so that its lines keep their order"
+POP = "the broker tracks each message until its acknowledgement, and a consumer pops only what it can process at once"
+REDELIVERY = "each message is a request of its own, and the broker searches the key index for an earlier redelivery"
+RECALL = "each recall is a request of its own, which finds the timer and logs its end"
 
 
 def _send(name: str, call: str = "send", effects: tuple[Effect, ...] = (Effect.STORED,), **more: Any) -> Operation:
@@ -84,12 +89,13 @@ def _send(name: str, call: str = "send", effects: tuple[Effect, ...] = (Effect.S
 
 def _consume(name: str, call: str = "listener", properties: Mapping[str, str] | None = None, **more: Any) -> Operation:
     effects = (Effect.ACKNOWLEDGED,) if call in ("pop", "simple", "simple-batch", "lite") else ()
-    usual = Operation(name, Kind.CONSUME, call, ORDER | dict(properties or {}), stock=Stock.MESSAGES, effects=effects, prints=True)
+    usual = Operation(name, Kind.CONSUME, call, ORDER | dict(properties or {}), stock=Stock.MESSAGES, effects=effects, prints=True,
+                      reason=POP if effects else "")
     return dataclasses.replace(usual, **more)
 
 
-def _command(name: str, words: str, stock: Stock, *effects: Effect, properties: Mapping[str, str] = ORDER) -> Operation:
-    return Operation(name, Kind.COMMAND, words, properties, stock=stock, effects=effects, prints=not effects)
+def _command(name: str, words: str, stock: Stock, *effects: Effect, properties: Mapping[str, str] = ORDER, reason: str = "") -> Operation:
+    return Operation(name, Kind.COMMAND, words, properties, stock=stock, effects=effects, prints=not effects, reason=reason)
 
 
 SEND, CONSUME = _send("send"), _consume("consume")
@@ -101,11 +107,11 @@ OPERATIONS = (
     _send("batch", "batch"),
     _send("line-by-line", "line-by-line", reason="--mode sync waits for each line, and the baseline sends batches"),
     _send("from-file", "from-file"),
-    _send("json-results", "json-results"),
+    _send("json-results", "json-results", reason=JSON),
     _send("properties", properties=ORDER),
     _send("keys", properties={"KEYS": "order-" + UNIQUE}),
     _send("compressed", option="compress", effects=(Effect.STORED, Effect.COMPRESSED), reason="the client compresses each body"),
-    _send("traced", option="trace", effects=(Effect.STORED, Effect.TRACED)),
+    _send("traced", option="trace", effects=(Effect.STORED, Effect.TRACED), reason="the client also sends a trace of each message"),
     _send("message-group", properties=MESSAGE_GROUPS, topic="--type fifo"),
     _send("priority", properties=PRIORITIES, topic="--type priority"),
     _send("lite-topic", properties=LITE_TOPICS, topic="--type lite"),
@@ -116,12 +122,12 @@ OPERATIONS = (
     _send("level-delivered", properties={"DELAY": "1"}),
     _send("timer-delivered", properties={"TIMER_DELAY_SEC": "1"}),
     _send("timer-pending", properties=HOUR, effects=(Effect.SCHEDULED,)),
-    _send("timer-recalled", "recall", (Effect.RECALLED,), properties=HOUR),
-    _send("transaction", "transaction"),
-    _send("rollback", "rollback", (Effect.ROLLED_BACK,)),
-    _send("request-reply", "request"),
+    _send("timer-recalled", "recall", (Effect.RECALLED,), properties=HOUR, reason=RECALL),
+    _send("transaction", "transaction", reason=TRANSACTION),
+    _send("rollback", "rollback", (Effect.ROLLED_BACK,), reason=TRANSACTION),
+    _send("request-reply", "request", reason="two sends and two deliveries follow one another"),
     CONSUME,
-    _consume("json-messages", "json-messages"),
+    _consume("json-messages", "json-messages", reason=JSON),
     _consume("exec", "exec", reason="a shell runs for each message"),
     _consume("batch-listener", "batch-listener"),
     _consume("poll", "poll"),
@@ -133,8 +139,9 @@ OPERATIONS = (
     _consume("sql-five-terms", filter=FIVE_TERMS, language="sql", stock=Stock.MIXED),
     _consume("lane", setup="group lane create {group} {group}-lane --absence off --filter price<10", stock=Stock.MIXED),
     _consume("rate-limit", setup="group set {group} --rate 100000000"),
-    _consume("retry", listener="fails-once", setup=BACKOFF),
-    _consume("dead-letter", listener="fails", setup=BACKOFF + " --retries 0", effects=(Effect.DEAD,)),
+    _consume("retry", listener="fails-once", setup=BACKOFF, reason="each message is stored twice more, and delivered twice"),
+    _consume("dead-letter", listener="fails", setup=BACKOFF + " --retries 0", effects=(Effect.DEAD,),
+             reason="each message is sent back and stored again"),
     _consume("pop", "pop"),
     _consume("pop-simple", "simple"),
     _consume("pop-batch-ack", "simple-batch"),
@@ -143,15 +150,19 @@ OPERATIONS = (
     _consume("pop-priority", "pop", PRIORITIES, topic="--type priority"),
     _consume("pop-lite", "lite", LITE_TOPICS, topic="--type lite", setup="group set {group} --lite-parent {topic}"),
     _command("find-by-time", "message find {topic} --begin 0 --all", Stock.MESSAGES),
-    _command("find-by-key", "message find {topic} --key order --all", Stock.MESSAGES, properties=ONE_KEY),
-    _command("find-json", "message find {topic} --begin 0 --all --json", Stock.MESSAGES),
-    _command("redeliver", "message redeliver {topic} --group {group} --tags paid", Stock.MESSAGES, Effect.REDELIVERED),
+    _command("find-by-key", "message find {topic} --key order --all", Stock.MESSAGES, properties=ONE_KEY,
+             reason="the key index leads from the newest message to the oldest, so it is read twice"),
+    _command("find-json", "message find {topic} --begin 0 --all --json", Stock.MESSAGES, reason=JSON),
+    _command("redeliver", "message redeliver {topic} --group {group} --tags paid", Stock.MESSAGES, Effect.REDELIVERED, reason=REDELIVERY),
     _command("list-scheduled", "message scheduled {topic} --all", Stock.MESSAGES, properties=HOUR),
-    _command("recall-by-key", "message recall --topic {topic} --key order", Stock.MESSAGES, Effect.UNSCHEDULED, properties=HOUR | ONE_KEY),
-    _command("list-transactions", "transaction list --all", Stock.OPEN_TRANSACTIONS),
+    _command("recall-by-key", "message recall --topic {topic} --key order", Stock.MESSAGES, Effect.UNSCHEDULED, properties=HOUR | ONE_KEY,
+             reason=RECALL),
+    _command("list-transactions", "transaction list --all", Stock.OPEN_TRANSACTIONS,
+             reason="each half message is read by a request of its own"),
     _command("list-dead-letters", "dead-letter list {group} --count {count}", Stock.DEAD_LETTERS),
     _command("export-dead-letters", "dead-letter export {group}", Stock.DEAD_LETTERS),
-    _command("resend-dead-letters", "dead-letter resend {group}", Stock.DEAD_LETTERS, Effect.REDELIVERED, Effect.SETTLED),
+    _command("resend-dead-letters", "dead-letter resend {group}", Stock.DEAD_LETTERS, Effect.REDELIVERED, Effect.SETTLED,
+             reason=REDELIVERY),
     _command("discard-dead-letters", "dead-letter discard {group} --all", Stock.DEAD_LETTERS, Effect.SETTLED),
 )
 
