@@ -70,11 +70,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog=".ci/lint", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="LINTER", help=f"some of: {', '.join(known)}")
     parser.add_argument("--list", action="store_true", help="only list the files of each linter")
+    parser.add_argument("--except", dest="omitted", choices=list(known), metavar="LINTER", help="all but this one")
     options = parser.parse_args()
     if unknown := set(options.names) - set(known):
         parser.error(f"unknown linter: {', '.join(sorted(unknown))}")
     failed = False
-    for name in options.names or known:
+    for name in options.names or [one for one in known if one != options.omitted]:
         linter, files = known[name]
         if options.list or not files:
             print(f"{name}:", *(files or ["no files to check"]), sep="\n  ", flush=True)

@@ -12,7 +12,9 @@ from pathlib import Path
 # Older versions also match the declarations of system headers, which takes twice as long.
 PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
-FLAGS = ["-std=c++23", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", '-DCAFMQ_SOURCE_DIR="."', "-w"]
+FLAGS = ["-std=c++23", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", '-DCAFMQ_SOURCE_DIR="."']
+# Not -Wshadow, because the files of a batch see each other's local names. doctest uses <ciso646> and __COUNTER__.
+WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wnon-virtual-dtor", "-Wno-#warnings", "-Wno-c2y-extensions"]
 BATCH_FILES_MAX = 130
 NOT_CODE = re.compile(r'//[^\n]*|"(?:[^"\\\n]|\\.)*"')  # comments and strings
 NAME_COLLISION = re.compile(r"(redefinition|redeclar|ambiguous|overloaded \[|conflicts).*clang-diagnostic-error")
@@ -71,7 +73,7 @@ def check(files: list[str]) -> bool:
     CACHE.mkdir(parents=True, exist_ok=True)
     # CMake generates the public headers and those of the gRPC schema.
     subprocess.run(["cmake", "-S.", "-Bbuild/lint", "-GNinja", "-DCAFMQ_TESTS=OFF"], stdout=subprocess.DEVNULL, check=True)
-    flags = [*FLAGS, "-isystem", "build/lint/include", "-isystem", "build/lint/generated"]
+    flags = [*FLAGS, *WARNINGS, "-isystem", "build/lint/include", "-isystem", "build/lint/generated"]
     with ThreadPoolExecutor(min(len(os.sched_getaffinity(0)), 4)) as pool:
         report = "".join(pool.map(lambda batch: findings(batch, flags), batches(files)))
     print(report, end="")
