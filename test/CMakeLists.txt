@@ -88,14 +88,17 @@ target_sources(tests_web PRIVATE ../runtime/cli/terminal/latency_recorder.cpp ..
   ../runtime/cli/terminal/line_batcher.cpp ../runtime/cli/terminal/line_ranges.cpp)
 target_link_libraries(tests_web PUBLIC cafmq_web PkgConfig::httplib)
 set(consuming_files "*/consumer_matrix_test.cpp,*/consuming_test.cpp,*/lanes_test.cpp,*/orderly_test.cpp,*/popping_test.cpp")
-set(simulation_filter --source-file-exclude=${consuming_files},*/bit_flips_test.cpp)
+set(states_files "*/message_states_test.cpp,*/lag_model_test.cpp,*/delays_test.cpp")
+# The real-time suites may leave them a quarter of a core, so no part should compute for over two minutes.
+set(simulation_filter --source-file-exclude=${consuming_files},${states_files},*/bit_flips_test.cpp)
 cafmq_test(simulation simulation/*.cpp)
 cafmq_add_suite(simulation_consuming test_simulation $<TARGET_FILE:test_simulation> --source-file=${consuming_files})
+cafmq_add_suite(simulation_states test_simulation $<TARGET_FILE:test_simulation> --source-file=${states_files})
 cafmq_add_suite(simulation_bit_flips test_simulation $<TARGET_FILE:test_simulation> --source-file=*/bit_flips_test.cpp)
 # The scenarios that the explorer has found take as long as the rest of the simulation, so they run beside it.
 cafmq_add_suite(simulation_regressions test_simulation $<TARGET_FILE:test_simulation> --test-suite=regressions)
 cafmq_add_suite(simulation_regressions_seed_1 test_simulation $<TARGET_FILE:test_simulation> --test-suite=regressions_seed_1)
-set_tests_properties(simulation_consuming simulation_bit_flips simulation_regressions simulation_regressions_seed_1
+set_tests_properties(simulation_consuming simulation_states simulation_bit_flips simulation_regressions simulation_regressions_seed_1
                      PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 
 # The longest real-time suite has two parts. Nodes have the threads of eight cores, and a sample runs again with the one loop of two.
