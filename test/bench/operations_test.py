@@ -104,7 +104,7 @@ def test_a_ratio_compares_single_messages_of_neighbouring_rounds():
 
 
 def test_the_worst_side_ranks_a_row_and_only_a_reason_excuses_it():
-    cheap, by_client, by_server = result("java/keys/100", 2.9, 1), result("java/pop/100", 1, 9), result("java/retry/100", 4, 1)
+    cheap, by_client, by_server = result("java/keys/100", 2.9, 1), result("java/poll/100", 1, 9), result("java/lane/100", 4, 1)
     assert costly([cheap, by_server, by_client]) == [by_client, by_server]
     assert passes([cheap]) and not passes([cheap, by_server])
     excused = dataclasses.replace(by_server.row, operation=dataclasses.replace(by_server.row.operation, reason="two deliveries"))
