@@ -13,8 +13,10 @@ from pathlib import Path
 PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "cafmq/clang-tidy"
 FLAGS = ["-std=c++23", "-I.", "-Itest", "-DCAF_ENABLE_TYPE_ID_CHECKS", '-DCAFMQ_SOURCE_DIR="."']
-# Not -Wshadow, because the files of a batch see each other's local names. doctest uses <ciso646> and __COUNTER__.
-WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wnon-virtual-dtor", "-Wno-#warnings", "-Wno-c2y-extensions"]
+WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wnon-virtual-dtor",
+            "-Wno-#warnings", "-Wno-c2y-extensions",  # doctest uses <ciso646> and __COUNTER__
+            # Like -Wshadow, these are wrong in a batch, whose files see each other's names and macros. GCC checks them.
+            "-Wno-macro-redefined", "-Wno-unused-function"]
 BATCH_FILES_MAX = 130
 NOT_CODE = re.compile(r'//[^\n]*|"(?:[^"\\\n]|\\.)*"')  # comments and strings
 NAME_COLLISION = re.compile(r"(redefinition|redeclar|ambiguous|overloaded \[|conflicts).*clang-diagnostic-error")

@@ -21,13 +21,13 @@ public:
     db_.run("CREATE TABLE IF NOT EXISTS orders (id PRIMARY KEY, state, timer)");
     db_.run("CREATE TABLE IF NOT EXISTS outbox (task, id, event)");
     relay(); // what an earlier run has left
-    return {[this](const cafmq::received_message& command) { return consume(command); },
+    return {[this](const cafmq::received_message& command) { return handle(command); },
             [this](caf::tick_atom) { relay(); }};
   }
 
 private:
   /// A command can come twice, and a timer can fire although its order is paid.
-  cafmq::consume_outcome consume(const cafmq::received_message& command) {
+  cafmq::consume_outcome handle(const cafmq::received_message& command) {
     std::string verb, id;
     std::istringstream{std::string{command.body()}} >> verb >> id;
     const auto found = db_.run("SELECT state FROM orders WHERE id = ?", {id});
@@ -62,7 +62,7 @@ private:
     if (task == "recall timer")
       return request(producer_, caf::infinite, cafmq::recall_delayed{timer})
         .then([this](const cafmq::message_recalled&) { finish_task(); },
-              [this](const caf::error&) { finish_task(); }); // `consume` will ignore the timer
+              [this](const caf::error&) { finish_task(); }); // `handle` will ignore the timer
     cafmq::message content{{"events"}, event};
     content.set(cafmq::property::deduplication_key, event);
     if (task == "set timer")

@@ -4,6 +4,8 @@
 #include "messages/byte_block.hpp"
 #include "messages/codec/properties.hpp"
 
+namespace broker_properties_test {
+
 using namespace cafmq;
 using namespace cafmq::gateway;
 
@@ -40,3 +42,5 @@ TEST_CASE("broker_properties: records get them on delivery, once, where they hav
                        property_map{{"CLUSTER", "East"}, {"MSG_REGION", "South"}},
                        parse_properties(full)});
 }
+
+} // namespace broker_properties_test

@@ -3,6 +3,8 @@
 #include "actors/gateway/receipt_handle.hpp"
 #include "messages/short_epoch.hpp"
 
+namespace receipt_handle_test {
+
 using namespace cafmq;
 using namespace cafmq::gateway;
 
@@ -28,3 +30,5 @@ TEST_CASE("receipt_handle: its text alone names the broker and the delivery") {
   for (const auto* wrong : {"", "1 2 3", "1 2 x 4", "1 2 3 4 0 broker-a x 7"})
     CHECK_FALSE_MESSAGE(decode_handle(wrong), wrong);
 }
+
+} // namespace receipt_handle_test

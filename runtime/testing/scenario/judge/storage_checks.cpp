@@ -6,6 +6,7 @@
 
 #include "messages/compaction.hpp"
 #include "runtime/testing/scenario/judge/finding.hpp"
+#include "runtime/testing/scenario/judge/queue_of_place.hpp"
 #include "runtime/testing/scenario/judge/replica_history.hpp"
 #include "runtime/testing/scenario/judge/retention_rules.hpp"
 #include "runtime/testing/scenario/story_message.hpp"
@@ -13,11 +14,6 @@
 namespace cafmq::scenario {
 
 namespace {
-
-message_place without_offset(message_place place) {
-  place.offset = -1;
-  return place;
-}
 
 class storage_checker {
 public:

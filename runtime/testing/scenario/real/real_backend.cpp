@@ -12,6 +12,7 @@
 #include "runtime/testing/scenario/cluster/cluster_setup.hpp"
 #include "runtime/testing/scenario/deploy_steps.hpp"
 #include "runtime/testing/scenario/final_state.hpp"
+#include "runtime/testing/scenario/judge/queue_of_place.hpp"
 #include "runtime/testing/scenario/real/event_line.hpp"
 #include "runtime/testing/scenario/repairs.hpp"
 #include "runtime/testing/scenario/step_table.hpp"
@@ -38,11 +39,6 @@ bool is_sent_in(const story& of, const std::string& message) {
   return of.applications.empty()
          || std::ranges::count(of.clients, message.substr(0, message.find(' ')), &client_role::name)
               > 0;
-}
-
-message_place without_offset(message_place place) {
-  place.offset = -1;
-  return place;
 }
 
 /// The part of a step that real processes cannot do; empty: none.

@@ -60,20 +60,20 @@ TEST_CASE("overload: refusing without parsing stops at the first request that is
   using enum header_format;
   constexpr auto send = request_code::send_message_v2;
   std::vector<std::vector<char>> exempt(6);
-  append_request(exempt[0], json, request_code::pull_message, 3, 0, {});
-  append_request(exempt[1], json, send, 3, oneway_flag, {{"flag", "0"}});
-  append_request(exempt[2], json, send, 3, answer_flag, {});
-  append_request(exempt[3], binary, send, 3, 0, {{repeated_field, "true"}});
-  append_request(exempt[4], binary, send, 3, 0, {});
+  remoting::append_request(exempt[0], json, request_code::pull_message, 3, 0, {});
+  remoting::append_request(exempt[1], json, send, 3, oneway_flag, {{"flag", "0"}});
+  remoting::append_request(exempt[2], json, send, 3, answer_flag, {});
+  remoting::append_request(exempt[3], binary, send, 3, 0, {{repeated_field, "true"}});
+  remoting::append_request(exempt[4], binary, send, 3, 0, {});
   test::pose_as(exempt[4], "go"); // it marks no send as one-way
-  append_request(exempt[5], json, send, 3, 0, {});
+  remoting::append_request(exempt[5], json, send, 3, 0, {});
   const std::string_view own = "CPP";
   std::ranges::copy(std::string_view{"PHP"}, std::ranges::search(exempt[5], own).begin());
   for (const auto& last : exempt) {
     std::vector<char> frames, expected;
     for (const auto format : {json, binary}) {
-      append_request(frames, format, send, -7, 0, {{"opaque", "9"}}, "x");
-      append_answer(expected, {format, -7}, gateway::overload_response());
+      remoting::append_request(frames, format, send, -7, 0, {{"opaque", "9"}}, "x");
+      remoting::append_answer(expected, {format, -7}, gateway::overload_response());
     }
     const auto settled = frames.size() + 2 * gateway::request_overhead;
     frames.insert(frames.end(), last.begin(), last.end());
