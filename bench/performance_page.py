@@ -10,6 +10,7 @@ BEGIN, END = "<!-- bench/deployed --write -->\n", "<!-- end of its output -->\n"
 BAR_PIXELS, CHART_ROW_PIXELS = 380, 76
 GROUPS = ("apache", "apache-sync", "apache-grpc", "nats", "nats-sync", "kafka", "kafka-sync", "floor")
 DETAILS = ("pipelined: sent", "p99.9", "maximum")  # how the names of the rows end that the manual omits
+EQUAL_SAFETY = "Where the other side does not sync, CafMQ has `ASYNC_FLUSH`, and the last column is the ratio with its default."
 READMES = (DOCS.parent / "README.md", DOCS.parent / "README.zh-CN.md")
 # A README has <!--NAME-->RATIO<!--/-->. These are the workload of each name, and the end of its peer's name.
 HEADLINES = {"remoting": ("Java remoting client: sent and consumed", "no sync"),
@@ -90,7 +91,7 @@ def chart(rows: list[Row]) -> str:
 
 def write(rows: list[Row], method: str) -> None:
     page = DOCS / "performance.md"
-    page.write_text(with_table(page.read_text(), manual_rows(rows), method))
+    page.write_text(with_table(page.read_text(), manual_rows(rows), f"{method}\n{EQUAL_SAFETY}"))
     for readme in READMES:
         readme.write_text(with_headlines(readme.read_text(), page.read_text()))
     (DOCS / "pictures/performance.svg").write_text(chart([row for row in rows if row["name"].endswith("sent and consumed")]))
