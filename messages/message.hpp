@@ -70,7 +70,7 @@ struct message {
   std::string_view tags() const { return get(property::tags); }
   std::string_view keys() const { return get(property::keys); }
   bool wait_store() const { return get(property::wait) != "false"; }
-  /// The broker finds a place for it, and not for those that travel with it.
+  /// The broker chooses its place, so it shares a request only with messages like it.
   bool is_placed_alone() const { return is_delayed() || !get(property::priority).empty(); }
   /// By a level, or to a time of its own.
   bool is_delayed() const {

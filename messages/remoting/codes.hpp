@@ -96,7 +96,7 @@ enum class request_code : std::int32_t {
   get_acl = 3'009,
   list_acls = 3'010,
   native_request = 30'001, ///< CafMQ only: see native_request.hpp
-  /// CafMQ only: as `send_batch_message`, for delayed messages. Apache would ignore their delays.
+  /// CafMQ only: as `send_batch_message`, for delays and priorities, which Apache would ignore.
   send_delayed_batch = 30'002,
   pop_message = 200'050,
   ack_message = 200'051,
