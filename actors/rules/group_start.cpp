@@ -34,7 +34,14 @@ const topic_start* find_topic_start(const group_start& start, const topic_name& 
 const topic_start* start_in(const group_start& start, const topic_config& topic,
                             bool is_broadcasting) {
   const auto* found = find_topic_start(start, topic.topic, is_broadcasting);
-  return found != nullptr && found->topic_created == topic.created ? found : nullptr;
+  if (found == nullptr) return nullptr;
+  return found->topic_created == topic.created || found->topic_created == awaited_topic ? found
+                                                                                        : nullptr;
+}
+
+bool may_await(const group_start& start, const topic_name& topic) {
+  const auto* found = find_topic_start(start, topic, false);
+  return found != nullptr ? !lacks_topic(*found) : start.topics.size() < topic_starts_max / 2;
 }
 
 bool merge_start(group_start& own, const group_start& other) {
@@ -44,6 +51,10 @@ bool merge_start(group_start& own, const group_start& other) {
     const auto* known = find_topic_start(own, one.topic, one.is_broadcasting);
     if (known != nullptr ? known->topic_created == one.topic_created
                          : own.topics.size() >= topic_starts_max)
+      continue;
+    // It has been removed, or its topic was created here, since that was found.
+    if (one.topic_created == topic_elsewhere
+        && (known == nullptr || known->topic_created != awaited_topic))
       continue;
     const auto at = lower_start(own.topics, one.topic, one.is_broadcasting);
     if (known != nullptr)

@@ -10,6 +10,17 @@
 
 namespace cafmq {
 
+// Values of `topic_created` for a topic that this broker lacks.
+/// The subscription counts for the next topic of that name, here and on other brokers.
+inline constexpr wall_time_ms awaited_topic = -1;
+/// Another broker has the topic, and has taken the subscription.
+inline constexpr wall_time_ms topic_elsewhere = -2;
+
+inline bool lacks_topic(const topic_start& start) { return start.topic_created < 0; }
+
+/// Whether a subscription to a topic that this broker lacks would be new, and has room.
+bool may_await(const group_start& start, const topic_name& topic);
+
 /// Null if there is none for this topic, or only one for an earlier topic of its name.
 const topic_start* start_in(const group_start& start, const topic_config& topic,
                             bool is_broadcasting = false);

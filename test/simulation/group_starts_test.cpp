@@ -20,13 +20,20 @@ struct start_stage : live_stage {
   int sent = 0;
 
   start_stage() {
+    create({"a", "b"});
+    system.advance(70s); // both have joined for good
+  }
+  void create(const texts& brokers) {
     topic_config made;
     made.topic = bills.topic;
     made.read_queues = made.write_queues = 1;
-    made.attributes[whole_cluster_attribute] = "true";
-    for (const auto* name : {"a", "b"})
+    if (brokers.size() > 1) made.attributes[whole_cluster_attribute] = "true";
+    for (const auto& name : brokers)
       must<topic_changed>(update_topic{made}, name);
-    system.advance(70s); // both have joined for good
+  }
+  void remove(const texts& brokers) {
+    for (const auto& name : brokers)
+      must<topic_deleted>(delete_topic{bills.topic}, name);
   }
   /// As a change for the whole cluster, which a stopped broker takes later.
   void set_attribute(const texts& brokers, const char* key, const char* value) {
@@ -160,6 +167,38 @@ TEST_CASE_FIXTURE(start_stage,
   }
   pass_through(name);
   CHECK((first(name) == 0) == has_group);
+}
+
+TEST_CASE_FIXTURE(start_stage, "C12 group starts: it holds a topic that its broker has lacked") {
+  remove({"a", "b"});
+  system.advance(45s);
+  bool holds = true;
+  std::string visited = "a";
+  SUBCASE("created later") {
+    SUBCASE("there") {}
+    SUBCASE("on another broker") { visited = "b"; }
+    visit(visited);
+    system.advance(45s);
+    create({"a"});
+  }
+  SUBCASE("that is on another broker") {
+    create({"a"});
+    visit("b");
+  }
+  SUBCASE("but not the next topic of that name") {
+    SUBCASE("there") {}
+    SUBCASE("on another broker") { visited = "b"; }
+    visit(visited);
+    create({"a"});
+    system.advance(90s);
+    remove({"a"});
+    system.advance(45s);
+    create({"a"});
+    holds = false;
+  }
+  set_attribute({"a"}, size_limit_attribute, "2K");
+  pass_through("a");
+  CHECK((first("a") == 0) == holds);
 }
 
 TEST_CASE_FIXTURE(start_stage, "C12 group starts: what an operator has removed does not return") {

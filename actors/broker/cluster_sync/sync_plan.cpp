@@ -124,8 +124,9 @@ void plan_start(const broker_definitions& own, const group_name& group, const gr
   for (const auto& one : there.topics) {
     const auto* topic = topic_among(own.topics, one.topic);
     const auto* their_topic = topic_among(theirs->topics, one.topic);
-    if (topic != nullptr && their_topic != nullptr && their_topic->created == one.topic_created
-        && start_in(here, *topic, one.is_broadcasting) == nullptr
+    const bool counts = one.topic_created == awaited_topic
+                        || (their_topic != nullptr && their_topic->created == one.topic_created);
+    if (topic != nullptr && counts && start_in(here, *topic, one.is_broadcasting) == nullptr
         && !doomed.contains({broker, group, one.topic})
         && !doomed.contains({broker, {}, one.topic}))
       missed.topics.emplace_back(one).topic_created = topic->created;
@@ -133,6 +134,34 @@ void plan_start(const broker_definitions& own, const group_name& group, const gr
   const bool is_earlier = here.at != 0 ? there.at < here.at : there.topics.empty();
   if (there.at != 0 && (is_earlier || !missed.topics.empty()))
     merge_start(plan.starts[group], missed);
+}
+
+/// Ties each subscription that awaits its topic to the one that exists now. Otherwise it would also
+/// count after a deletion of that topic.
+void plan_awaited_topics(const broker_definitions& own, const peer_definitions& masters,
+                         sync_plan& plan) {
+  for (const auto& [group, json] : own.groups) {
+    if (!json.contains(R"("topicCreated":-1)")) continue; // most groups need no decoding
+    const auto is_taken_by = [&](const topic_name& name, const broker_definitions& peer) {
+      const auto* topic = topic_among(peer.topics, name);
+      return topic != nullptr && start_in(group_in(peer, group).observed.start, *topic) != nullptr;
+    };
+    for (auto one : decode_group_settings(json).observed.start.topics) {
+      if (one.topic_created != awaited_topic) continue;
+      if (const auto* topic = topic_among(own.topics, one.topic))
+        one.topic_created = topic->created;
+      else if (std::ranges::any_of(
+                 masters, [&](const auto& peer) { return is_taken_by(one.topic, *peer.second); }))
+        one.topic_created = topic_elsewhere;
+      else
+        continue;
+      auto& start = plan.starts[group];
+      start.topics.push_back(std::move(one));
+      std::ranges::sort(start.topics, {}, [](const topic_start& any) {
+        return std::tie(any.topic, any.is_broadcasting);
+      });
+    }
+  }
 }
 
 void plan_group(const broker_definitions& own, const peer_definitions& masters,
@@ -241,6 +270,7 @@ sync_plan plan_sync(const broker_definitions& own, const peer_definitions& maste
         groups.insert(group);
   for (const auto& group : groups)
     plan_group(own, masters, doomed, group, plan);
+  plan_awaited_topics(own, masters, plan);
   plan_settings(own, masters, plan);
   for (const auto& [address, slave] : slaves)
     compare_slave(own, address, *slave, plan);

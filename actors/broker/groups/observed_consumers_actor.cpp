@@ -19,13 +19,17 @@ group_start start_by(const join_consumer_group& joined, const group_start& known
                      const broker_context& broker, const broker_counters& counters) {
   group_start result;
   const bool broadcasts = joined.model == message_model::broadcasting;
-  for (const auto& one : joined.subscriptions)
-    if (const auto* topic = broker.open_topic(one.topic);
-        topic != nullptr && start_in(known, *topic, broadcasts) == nullptr
-        && !one.topic.value.starts_with(light_prefix)
+  for (const auto& one : joined.subscriptions) {
+    const auto* topic = broker.open_topic(one.topic);
+    const bool is_new = topic != nullptr ? start_in(known, *topic, broadcasts) == nullptr
+                                         : !broadcasts && broker.find_topic(one.topic) == nullptr
+                                             && may_await(known, one.topic);
+    if (is_new && !one.topic.value.starts_with(light_prefix)
         && is_of_applications(one.topic, broker.config()))
-      result.topics.push_back(
-        {one.topic, broadcasts, topic->created, joined.from, broker.wall_time()});
+      result.topics.push_back({one.topic, broadcasts,
+                               topic != nullptr ? topic->created : awaited_topic, joined.from,
+                               broker.wall_time()});
+  }
   if (known.at == 0 && !result.topics.empty())
     result.at = std::min(broker.wall_time(), counters.peers.last().with_current);
   return result;
@@ -70,7 +74,7 @@ void consumer_groups::note_subscriptions(const join_consumer_group& joined, bool
       if (added.topics.empty()) return;
       auto observed = known.observed;
       std::erase_if(observed.start.topics, [this](const topic_start& one) {
-        return broker_.find_topic(one.topic) == nullptr;
+        return !lacks_topic(one) && broker_.find_topic(one.topic) == nullptr;
       });
       if (merge_start(observed.start, added)) store_observed(joined.group, observed);
     });

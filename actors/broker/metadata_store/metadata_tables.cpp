@@ -30,7 +30,10 @@ void add_subscribed_topics(group_progress& group, const group_settings& settings
   if (!starts_by_subscription(settings)) return;
   for (const auto& one : settings.observed.start.topics) {
     const auto topic = topics.find(one.topic);
-    if (topic == topics.end() || start_in(settings.observed.start, topic->second) != &one) continue;
+    // The creation of an awaited topic does not index the group again.
+    if (topic != topics.end() ? start_in(settings.observed.start, topic->second) != &one
+                              : one.topic_created != awaited_topic)
+      continue;
     const local_queue first{one.topic, {0}};
     const auto at = std::ranges::lower_bound(group.offsets, first, {}, &queue_position::queue);
     if (at == group.offsets.end() || at->queue.topic != one.topic)

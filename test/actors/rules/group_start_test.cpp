@@ -35,6 +35,25 @@ TEST_CASE("group start: a subscription does not count for a later topic of its n
   CHECK(start_in(own, topic_of(8)) != nullptr);
 }
 
+TEST_CASE("group start: a subscription awaits its topic until that is known somewhere") {
+  group_start own{500};
+  CHECK_FALSE(merge_start(own, {0, {{orders, false, topic_elsewhere}}}));
+  REQUIRE(may_await(own, orders));
+  CHECK(merge_start(own, {0, {{orders, false, awaited_topic}}}));
+  CHECK_FALSE(may_await(own, orders));
+  CHECK(start_in(own, topic_of(8)) != nullptr);
+  SUBCASE("here") {
+    CHECK(merge_start(own, {0, {{orders, false, 8}}}));
+    CHECK_FALSE(merge_start(own, {0, {{orders, false, topic_elsewhere}}}));
+    CHECK(may_await(own, orders)); // after a deletion
+  }
+  SUBCASE("elsewhere") {
+    CHECK(merge_start(own, {0, {{orders, false, topic_elsewhere}}}));
+    CHECK_FALSE(may_await(own, orders));
+  }
+  CHECK(start_in(own, topic_of(9)) == nullptr);
+}
+
 TEST_CASE("group start: a query gets the start of the group, or of an older consumer") {
   const group_start start{500, {{orders, false, 7, consume_from::last_offset, 600}}};
   const auto time = [&](const group_start* of, std::optional<consume_from> from, auto age) {
