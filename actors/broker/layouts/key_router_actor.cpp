@@ -41,6 +41,10 @@ bool is_other(const layout_record& record, const queue_layout::value_type& broke
   return !broker.second.is_retired && broker.first.value != record.broker;
 }
 
+bool has_others(const layout_record& record) {
+  return std::ranges::any_of(record.layout, [&](const auto& one) { return is_other(record, one); });
+}
+
 } // namespace
 
 struct key_router::open_send {
@@ -52,26 +56,14 @@ struct key_router::open_send {
   std::size_t open = 0; ///< messages
 };
 
-/// A change of homes can leave an open transaction here. Its key needs a referral if it will
-/// outlast the time in which all brokers are asked.
-bool key_router::is_commit_away_from_home(const local_send& batch) {
-  if (batch.key_window.count() == 0 || batch.only_searches) return false;
-  const auto layout = ports_.layout(batch.topic);
-  if (layout.record == nullptr
-      || broker_.wall_time() + std::chrono::milliseconds{batch.key_window}.count()
-           < layout.record->keys_until)
-    return false;
-  bool is_away = false;
-  for_each_record(batch.drafts.span(), [&](const record_view& draft) {
-    const auto* home = home_of(layout, batch.topic, draft);
-    is_away |= home != nullptr && home->broker.value != layout.record->broker;
-  });
-  return is_away;
-}
-
 bool key_router::is_needed(const local_send& batch) {
   if (batch.only_finds) return true;
-  if (batch.was_accepted) return is_commit_away_from_home(batch);
+  // An open transaction does not hold its key, so its commit asks like a send.
+  if (batch.was_accepted) {
+    if (batch.key_window.count() == 0 || batch.only_searches) return false;
+    const auto* record = ports_.layout(batch.topic).record;
+    return record != nullptr && has_others(*record);
+  }
   if (batch.producer_group.value == tools_group) return false; // it is resent where it was
   if (is_searched_by_id(batch)
       && (retries_.may_be_retry_from_elsewhere(batch) || retries_.is_busy(batch.topic)))
@@ -79,9 +71,7 @@ bool key_router::is_needed(const local_send& batch) {
   if (batch.key_window.count() == 0) return false;
   const auto layout = ports_.layout(batch.topic);
   if (layout.record == nullptr) return static_cast<bool>(layout.problem);
-  return std::ranges::any_of(layout.record->layout,
-                             [&](const auto& one) { return is_other(*layout.record, one); })
-         || keys_.is_busy(batch)
+  return has_others(*layout.record) || keys_.is_busy(batch)
          || (batch.key_layout != 0 && batch.key_layout != version_of(layout.record->layout));
 }
 

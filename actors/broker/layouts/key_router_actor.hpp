@@ -26,7 +26,7 @@ struct layout_in_force {
 };
 
 /// Stores a send that other brokers may have stored before, once they have said that they have not.
-/// A half message goes to the home of its key, because its commit can ask nobody (decision 0050).
+/// A half message goes to the home of its key, so that other sends find it (decision 0050).
 /// The `charge` of the sends limits how many there are. It runs in the broker's actor.
 class key_router {
 public:
@@ -62,7 +62,6 @@ private:
     bool is_in_doubt = false; ///< another broker may have stored them
   };
 
-  bool is_commit_away_from_home(const local_send& batch);
   void route(const part& some);
   void route_later(const part& some, const caf::error& why);
   void forward(part some, const queue_route& home, std::int64_t version);
