@@ -299,6 +299,21 @@ caf::result<found_offset> search_by_time(cold_reader_pointer self,
   return promise;
 }
 
+constexpr std::chrono::seconds usage_wait_max{1};
+constexpr int usage_slices_max = 32;
+
+/// Each slice continues the count, and other reads go in between. The size is unknown if they do
+/// not suffice.
+void measure_usage(cold_reader_pointer self, const std::shared_ptr<const store_view>& view,
+                   const topic_name& topic, caf::typed_response_promise<topic_stats> promise,
+                   caf::actor_clock::time_point until, int slices) {
+  const auto usage = view->usage(topic);
+  if (usage.bytes >= 0 || slices == 1 || self->clock().now() >= until)
+    return static_cast<void>(promise.deliver(topic_stats{{}, usage}));
+  self->send(self,
+             posted_task{[=] { measure_usage(self, view, topic, promise, until, slices - 1); }});
+}
+
 /// Monitoring must work without the bucket, so it then gets the times of the catalog.
 caf::result<store_times> find_store_times(cold_reader_pointer self,
                                           const std::shared_ptr<const store_view>& view,
@@ -366,7 +381,10 @@ cold_reader_actor(cold_reader_pointer self, const std::shared_ptr<const store_vi
       return view->bounds({question.topic, question.queue});
     },
     [=](const get_topic_stats& question) {
-      return topic_stats{{}, view->usage(question.topic)};
+      auto promise = self->make_response_promise<topic_stats>();
+      measure_usage(self, view, question.topic, promise, self->clock().now() + usage_wait_max,
+                    usage_slices_max);
+      return caf::result<topic_stats>{promise};
     },
     [=](const search_offset& question) { return search_by_time(self, view, question); },
     [=](const view_message& question) {

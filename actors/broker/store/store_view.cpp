@@ -91,9 +91,9 @@ store_view::read_body(const local_queue& queue, queue_offset offset) const {
 topic_usage store_view::usage(const topic_name& topic) const {
   unit_budget budget = 2'000'000; // pulls wait meanwhile
   auto pending_budget = budget / 8;
-  contents_->pending->advance(*contents_, pending_budget);
+  const bool is_counted = contents_->pending->catch_up(*contents_, pending_budget);
   auto usage = usage_of(*contents_, topic, true, budget);
-  if (contents_->pending->counted_until().value < 0) usage.bytes = usage.unconsumed_bytes = -1;
+  if (!is_counted) usage.bytes = usage.unconsumed_bytes = -1;
   return usage;
 }
 

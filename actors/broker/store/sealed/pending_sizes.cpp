@@ -74,7 +74,15 @@ void pending_sizes::use_positions(const consumer_positions& consumers) {
 
 bool pending_sizes::advance(const store_contents& contents, unit_budget& budget) {
   const std::unique_lock running{pass_mutex_, std::try_to_lock};
-  if (!running) return false;
+  return running && run_pass(contents, budget);
+}
+
+bool pending_sizes::catch_up(const store_contents& contents, unit_budget& budget) {
+  const std::lock_guard running{pass_mutex_};
+  return run_pass(contents, budget);
+}
+
+bool pending_sizes::run_pass(const store_contents& contents, unit_budget& budget) {
   pass now{contents, budget, {contents.log_end.load()}, contents.deletions.shared()};
   if (const auto found = newest_record(contents, timer_marks_topic))
     now.mark = read_timer_mark(found->record.body, found->record.properties).value_or(now.mark);

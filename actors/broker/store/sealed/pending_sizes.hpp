@@ -34,6 +34,8 @@ public:
   /// Counts new records, and subtracts finished ones. False: the budget has ended, the disk does
   /// not answer, or another thread is at it; the next call continues.
   bool advance(const store_contents& contents, unit_budget& budget);
+  /// Likewise, but it waits for another thread. True: all that is stored now is counted.
+  bool catch_up(const store_contents& contents, unit_budget& budget);
 
   /// Records from here on are not counted yet. Below 0: the first pass is not complete.
   log_position counted_until() const { return {counted_until_.load()}; }
@@ -66,6 +68,7 @@ private:
   };
   struct pass;
 
+  bool run_pass(const store_contents& contents, unit_budget& budget);
   bool advance(pass& now, const local_queue& name, source& one);
   std::optional<queue_offset> first_open(const pass& now, const local_queue& queue) const;
   bool subtract_finished(pass& now, bool is_timer, queue_offset first, source& one);

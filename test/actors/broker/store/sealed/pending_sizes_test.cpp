@@ -108,6 +108,16 @@ TEST_CASE_FIXTURE(pending_stage, "pending_sizes: a pass continues where its budg
   CHECK(sizes().counted_until() == store->end());
 }
 
+TEST_CASE_FIXTURE(pending_stage, "pending_sizes: a size is unknown until all is counted") {
+  const auto one = bytes_of(put_timer("a", now + day_ms));
+  REQUIRE(pending() == one);
+  constexpr int more = 8'000;
+  for (int i = 0; i < more; ++i)
+    put_timer("a", now + day_ms);
+  CHECK(store->view()->usage({"orders"}).bytes == -1);
+  CHECK(store->view()->usage({"orders"}).bytes == (more + 1) * one);
+}
+
 TEST_CASE_FIXTURE(pending_stage, "pending_sizes: a deleted topic's timers leave size and disk") {
   put("other", "unread");
   put_large_timers(now + 30 * day_ms);
