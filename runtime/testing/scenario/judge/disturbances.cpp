@@ -12,7 +12,8 @@ namespace cafmq::scenario {
 namespace {
 
 /// If the process that ended with this event was a master, when its broker name had one again. That
-/// can be after its restart. Otherwise the time of the event.
+/// can be after its restart, also without controllers if it waits for a slave. Otherwise the time
+/// of the event.
 story_time next_election(const story& of, const chronicle& run, std::size_t index) {
   const auto& end = run.events[index];
   const auto broker = broker_name_of(of, end.who);
@@ -63,8 +64,7 @@ void disturbances::add_process_event(std::size_t index) {
   const bool is_stop =
     cause != nullptr && cause->what == deed::stop && !cause->point && !hits_client;
   auto to = back == later.end() ? run_.healed : back->at;
-  if (story_.controllers > 0 && fault.what <= happening::lost_power)
-    to = std::max(to, next_election(story_, run_, index));
+  if (fault.what <= happening::lost_power) to = std::max(to, next_election(story_, run_, index));
   periods_.push_back({hits_client ? std::string_view{fault.who} : "",
                       is_stop ? std::min(cause->at, fault.at) : fault.at, to,
                       hits_client && fault.what == happening::stopped,

@@ -31,6 +31,13 @@ void record_watch::starts(const std::string& process) {
   if (!broker_name_of(story_, process).empty() && !required_ends_.contains(process))
     must_catch_up(process);
   started_[process] = cluster_.system.now();
+  // A size limit deletes segments without a jump of the clock, before which all disks are read.
+  if (broker_name_of(story_, process).empty()
+      || std::ranges::none_of(story_.topics, &topic_role::expires_at_size_limit))
+    return;
+  cluster_.disk(process).now.on_remove = [this, process](const std::string& path) {
+    if (path.starts_with("commitlog") && cluster_.runs(process)) will_copy(process);
+  };
 }
 
 void record_watch::will_copy(const std::string& process) {

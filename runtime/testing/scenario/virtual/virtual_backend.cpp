@@ -516,6 +516,20 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   };
   correct_retentions();
   await_quiet();
+  // The ledger must learn when each group began. A client can take seconds to reach the cluster.
+  const auto has_not_joined = [this](const auto& client) {
+    const auto* role = std::get_if<member_role>(&client.second.role.does);
+    return role != nullptr && cluster_.runs(client.first)
+           && std::ranges::none_of(events_,
+                                   [text = " joins group " + role->group](const event& one) {
+                                     return one.text.ends_with(text);
+                                   });
+  };
+  if (result.is_quiet && skips && std::ranges::any_of(clients_, has_not_joined)) {
+    resume_groups();
+    pass_until(now() + 2 * longest_wait);
+    await_quiet();
+  }
   // A quiet cluster may have set messages aside, or have a slave that does not follow.
   while (may_have_set_aside() && has_time()) {
     const auto last_help = so_far.last_help;

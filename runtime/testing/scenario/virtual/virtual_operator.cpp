@@ -45,7 +45,28 @@ bool may_miss_slaves(const story& of, const std::vector<event>& events) {
   return std::ranges::any_of(events, stops_name_server);
 }
 
-/// Controllers that know their replicas need no operator, also after a replica was wiped.
+/// Whether a replica is wiped that has run last of its broker name.
+bool wipes_last_replica(const story& of) {
+  std::set<std::string> down, last;
+  for (const auto& one : of.steps)
+    for (const auto& name : one.who) {
+      const auto broker = broker_name_of(of, name);
+      if (broker.empty()) continue;
+      if (one.what == deed::wipe_disk && last.contains(name)) return true;
+      if (one.what == deed::start) {
+        down.erase(name);
+        last.erase(name);
+      } else if (one.what == deed::stop || one.what == deed::kill || one.what == deed::power_cut) {
+        const auto is_down = [&](const broker_role* other) { return down.contains(other->name); };
+        if (down.insert(name).second && std::ranges::all_of(members_of(of, broker), is_down))
+          last.insert(name);
+      }
+    }
+  return false;
+}
+
+/// Controllers that know their replicas need no operator after a wipe, unless no other replica is
+/// known to be complete.
 bool may_need_forced_election(const story& of) {
   const auto wipes_controller = [&](const step& one) {
     return one.what == deed::wipe_disk
@@ -54,7 +75,7 @@ bool may_need_forced_election(const story& of) {
   };
   return has_step(of, {deed::restore, deed::join_controllers})
          || (has_step(of, {deed::wipe_disk}) && has_step(of, {deed::drain}))
-         || std::ranges::any_of(of.steps, wipes_controller);
+         || std::ranges::any_of(of.steps, wipes_controller) || wipes_last_replica(of);
 }
 
 /// Whether a message can use up its deliveries. Otherwise a dead letter counts as a loss.
