@@ -557,9 +557,16 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   result.has_read_disks = true;
   for (const auto& broker : broker_names(scenario_))
     look_at_tier(broker, result);
+  // A master deletes before it logs that, but it must not delete by an unconfirmed retention.
+  const bool has_unconfirmed_retention = std::ranges::any_of(events_, [this](const event& one) {
+    const auto index = static_cast<std::size_t>(one.step);
+    return one.tag == event_tag::step_failed && index < scenario_.steps.size()
+           && scenario_.steps[index].what == deed::retain;
+  });
+  auto expired = records_.expired_by_masters();
+  if (has_unconfirmed_retention) expired.clear();
   for (const auto& broker : broker_names(scenario_))
-    compare_with_logs(cluster_, scenario_, master_of(broker), records_.expired_by_masters(),
-                      result);
+    compare_with_logs(cluster_, scenario_, master_of(broker), expired, result);
   return result;
 }
 
