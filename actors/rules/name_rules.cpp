@@ -16,7 +16,6 @@ namespace cafmq {
 
 namespace {
 
-constexpr std::string_view self_test_topic = "SELF_TEST_TOPIC";
 constexpr std::string_view benchmark_topic = "BenchmarkTest";
 constexpr std::string_view offset_moved_topic = "OFFSET_MOVED_EVENT";
 constexpr std::string_view system_prefix = "rmq_sys_";

@@ -9,6 +9,9 @@
 
 namespace cafmq {
 
+/// Each broker has it, also Apache's.
+inline constexpr std::string_view self_test_topic = "SELF_TEST_TOPIC";
+
 struct broker_config;
 
 // Names that mean something to brokers and tools (RocketMQ: TopicValidator.java).

@@ -195,6 +195,8 @@ struct consumer_group {
   std::int64_t rate_limit = 0; ///< messages per second; 0: none
   bool is_paused = false;
   lag_details details{};
+  /// Topics that it has subscribed to before they exist, with the brokers that know of that.
+  std::map<topic_name, std::vector<broker_name>> awaited_topics{};
 
   /// Messages that the group has not consumed yet.
   std::int64_t lag() const { return summary.lag; }

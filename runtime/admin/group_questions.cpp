@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/rules/group_rules.hpp"
+#include "actors/rules/group_start.hpp"
 #include "messages/codec/group_json.hpp"
 #include "messages/gateway_requests.hpp"
 #include "messages/groups.hpp"
@@ -171,8 +172,15 @@ consumer_group describe_group(const cluster_questions& cluster, const group_name
   auto flow = lanes_of(cluster, heard.responders, group);
   whole.lanes = std::move(flow.groups);
   whole.rate_limit = flow.rate_limit;
-  whole.is_paused = whole.details.is_paused
-                    || !settings_at(cluster, heard.responders.front(), group).consume_enable;
+  whole.is_paused = whole.details.is_paused;
+  const auto configs = cluster.ask_all<group_config>(heard.responders, get_group_config{group});
+  for (std::size_t i = 0; i < configs.size(); ++i) {
+    if (!configs[i] || !configs[i]->settings) continue;
+    if (i == 0) whole.is_paused |= !configs[i]->settings->consume_enable;
+    for (const auto& one : configs[i]->settings->observed.start.topics)
+      if (one.topic_created == awaited_topic)
+        whole.awaited_topics[one.topic].push_back(heard.responders[i].name);
+  }
   return whole;
 }
 

@@ -53,6 +53,7 @@ std::vector<broker_name> brokers_with_offsets(const consumer_group& known,
     refuse(errc::no_permission, "members of group " + group.value + " subscribe to topic "
                                   + topic.value + "; stop them, or change their subscription");
   std::vector<broker_name> brokers;
+  if (known.awaited_topics.contains(topic)) brokers = known.awaited_topics.at(topic);
   for (const auto& [queue, position] : known.queues)
     if (queue.topic == topic && std::ranges::count(brokers, queue.broker) == 0)
       brokers.push_back(queue.broker);

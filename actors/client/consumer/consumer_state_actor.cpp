@@ -4,6 +4,7 @@
 #include <caf/actor_cast.hpp>
 #include <utility>
 
+#include "actors/client/absent_topic.hpp"
 #include "actors/support/log.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/sender_actor.hpp"
@@ -22,6 +23,10 @@ broker_handle slave_in(const topic_view& view, const broker_name& broker, std::i
   if (slaves == view.slaves.end()) return {};
   const auto found = slaves->second.find(id);
   return found == slaves->second.end() ? broker_handle{} : found->second;
+}
+
+bool is_watched_for_links(const consumer_machine& machine, const topic_name& topic) {
+  return topic == topic_of_all_brokers() && !std::ranges::contains(machine.topics(), topic);
 }
 
 } // namespace
@@ -56,8 +61,12 @@ void consumer_state::watch(const topic_name& topic) {
 
 void consumer_state::show(const topic_view& view) {
   const auto former = std::exchange(views[view.topic], view);
-  const bool may_be_missing = machine->is_retry_topic(view.topic);
-  if (!may_be_missing) outages->show(view, now());
+  const bool is_for_links = is_watched_for_links(*machine, view.topic);
+  if (!is_for_links && !machine->is_retry_topic(view.topic)) {
+    outages->show(view, now());
+    if (is_absent(view) && std::ranges::contains(machine->topics(), view.topic))
+      watch(topic_of_all_brokers());
+  }
   for (const auto& [broker, handle] : view.readers) {
     link(broker, handle);
     const auto master = view.brokers.find(broker);
@@ -67,7 +76,7 @@ void consumer_state::show(const topic_view& view) {
   for (const auto& [broker, slaves] : former.slaves)
     for (const auto& [id, handle] : slaves)
       if (slave_in(view, broker, id) != handle) machine->slave_lost(broker, id, now());
-  machine->topic_queues(view.topic, view.read_queues, now());
+  if (!is_for_links) machine->topic_queues(view.topic, view.read_queues, now());
   program.shown(view);
   pump();
 }
@@ -171,7 +180,8 @@ void consumer_state::tick() {
 consumer_status consumer_state::status() const {
   auto result = machine->status();
   for (const auto& [topic, view] : views)
-    if (result.problem.empty() && view.problem != 0 && !machine->is_retry_topic(topic))
+    if (result.problem.empty() && view.problem != 0 && !machine->is_retry_topic(topic)
+        && !is_watched_for_links(*machine, topic))
       result.problem = view.problem_sentence;
   if (result.problem.empty()) result.problem = machine->trouble(now());
   return result;

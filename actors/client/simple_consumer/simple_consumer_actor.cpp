@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/client/absent_topic.hpp"
 #include "actors/client/simple_consumer/initial_connections.hpp"
 #include "actors/client/simple_consumer/receive_course.hpp"
 #include "actors/rules/pop_rules.hpp"
@@ -139,6 +140,9 @@ void join(pointer self, const broker_name& broker, const broker_handle& link) {
 void show(pointer self, const topic_view& view) {
   auto& state = self->state;
   state.views[view.topic] = view;
+  if (is_absent(view) && !is_retry_topic(view.topic)
+      && state.views.try_emplace(topic_of_all_brokers()).second)
+    self->send(state.parts.client, watch_topic{topic_of_all_brokers(), false});
   state.connections.show(view, self->clock().now() + state.parts.request_limit);
   std::map<broker_name, broker_handle> links;
   for (const auto& [topic, one] : state.views)
@@ -180,7 +184,8 @@ std::vector<receive_course::source> sources(const state& state, time_point now) 
       const auto lacks = state.lacks_retry_topic_until.find(broker);
       const bool is_missing = lacks != state.lacks_retry_topic_until.end() && now < lacks->second
                               && !is_subscribed(state, topic);
-      if (has_queues && !is_missing && !state.connections.awaits_master_of(broker, now))
+      if (has_queues && !is_missing && state.expressions.contains(topic)
+          && !state.connections.awaits_master_of(broker, now))
         all.push_back({broker, topic});
     }
   if (!all.empty())
@@ -296,7 +301,8 @@ void ask(pointer self, std::uint64_t number, const receive_course::question& que
 /// Why there is nothing, when something is wrong.
 std::string problem_of(const state& state, time_point now) {
   for (const auto& [topic, view] : state.views)
-    if (!view.problem_sentence.empty() && !is_retry_topic(topic)) return view.problem_sentence;
+    if (!view.problem_sentence.empty() && !is_retry_topic(topic) && is_subscribed(state, topic))
+      return view.problem_sentence;
   for (const auto& [broker, why] : state.refusals)
     if (!state.connections.awaits_master_of(broker, now)) return why;
   return {};

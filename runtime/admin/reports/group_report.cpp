@@ -90,7 +90,13 @@ std::string heading(const consumer_group& group, wall_time_ms now) {
   text += "\n";
   for (const auto& trouble : troubles_of(summary, now, group.lanes, group.details))
     text += "! " + trouble.sentence + "\n";
-  for (const auto& note : notes_on(summary.group, group.details))
+  auto notes = notes_on(summary.group, group.details);
+  for (const auto& [topic, brokers] : group.awaited_topics)
+    if (std::ranges::count(summary.topics, topic, &topic_lag::topic) == 0)
+      notes.push_back("it has subscribed to topic " + topic.value
+                      + " before that existed, and holds its messages; to end that, run: "
+                      + advised_command("group remove-topic", {summary.group.value, topic.value}));
+  for (const auto& note : notes)
     text.append("note: ").append(note).append("\n");
   return text;
 }
