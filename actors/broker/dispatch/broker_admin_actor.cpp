@@ -10,6 +10,7 @@
 #include "actors/broker/dispatch/broker_transactions_actor.hpp"
 #include "actors/broker/shared/request_checks.hpp"
 #include "actors/rules/store_findings.hpp"
+#include "actors/support/countdown.hpp"
 #include "actors/support/request_actor.hpp"
 #include "actors/support/safe_actor.hpp"
 #include "config/planted_bug.hpp"
@@ -93,11 +94,18 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
   if (count == 0) return topic_stats{};
   auto gathered = std::make_shared<topic_stats>();
   auto promise = self->make_response_promise<topic_stats>();
+  const countdown open{static_cast<std::size_t>(count) + (query.with_usage ? 1 : 0),
+                       [=](const caf::error& why) mutable {
+                         why ? promise.deliver(why) : promise.deliver(std::move(*gathered));
+                       }};
   if (query.with_usage)
     make_request(self, broker.parts.cold_reader, caf::infinite, query)
-      .then([=, limit = size_limit_of(*topic)](
-              const topic_stats& counted) { add_limit(gathered->usage = counted.usage, limit); },
-            [](const caf::error&) {}); // the next request fails, too
+      .then(
+        [=, limit = size_limit_of(*topic)](const topic_stats& counted) {
+          add_limit(gathered->usage = counted.usage, limit);
+          open.finish();
+        },
+        open);
   for (std::int32_t id = 0; id < count; ++id)
     make_request(self, broker.parts.cold_reader, caf::infinite, get_queue_bounds{query.topic, {id}})
       .then(
@@ -108,11 +116,9 @@ caf::result<topic_stats> stats_of(pointer self, const get_topic_stats& query) {
             bounds.max = std::max(bounds.max, end({name, {id}}));
           if (planted(bug::skip_offset) && bounds.max.value > 0) bounds.max = bounds.max + 1;
           gathered->queues.push_back({{id}, bounds});
-          if (id + 1 == count) promise.deliver(std::move(*gathered));
+          open.finish();
         },
-        [=](const caf::error& why) mutable {
-          if (promise.pending()) promise.deliver(why);
-        });
+        open);
   return promise;
 }
 
