@@ -189,12 +189,13 @@ bool has_equal_hashes(const std::vector<std::uint64_t>& hashes) {
   });
 }
 
-caf::error other_body(const record_view& sent, std::string_view first_id) {
+caf::error other_body(const record_view& sent, const record_view& first) {
   constexpr std::size_t shown_bytes_max = 200;
   return make_error(
     error_reason::key_conflict,
-    "topic " + std::string{sent_topic_of(sent)} + " deduplicates, and message "
-      + std::string{first_id.substr(0, shown_bytes_max)} + " has the key '"
+    "topic " + std::string{sent_topic_of(sent)} + " deduplicates, and "
+      + (first.topic == half_topic ? "the open transaction of message " : "message ")
+      + std::string{unique_key_of(first).substr(0, shown_bytes_max)} + " has the key '"
       + std::string{deduplication_key_in(sent.properties).substr(0, shown_bytes_max)}
       + "' with another body; give each message its own DEDUP_KEY, or a new id");
 }
@@ -228,7 +229,7 @@ private:
 
   /// A committed message with another body was accepted, so it cannot be refused any more.
   void refuse_other_body(const record_view& sent, const record_view& first) {
-    if (!batch_.was_accepted) result_.conflict = other_body(sent, unique_key_of(first));
+    if (!batch_.was_accepted) result_.conflict = other_body(sent, first);
   }
 
   void find_key(earlier_send::message& one, const record_view& sent) {
