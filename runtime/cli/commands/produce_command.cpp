@@ -380,7 +380,7 @@ exit_code produce(produce_options options) {
   input.body_bytes_max = values.producer.max_message_size;
   message_source source{input};
   stop_signal stop;
-  send_receipts outcome{options.json};
+  send_receipts outcome{options.json, delay_of(options).has_value()};
   source.watch_oversized({.is_stopped = [&] { return stop.requested(); },
                           .report =
                             [&](std::int64_t line, std::int64_t bytes) {

@@ -99,9 +99,10 @@ std::string send_receipts::summary(double seconds) const {
   if (repeats_ > 0)
     text += (repeats_ == 1 ? "the repeat" : "the first repeat") + first_repeat_ + "\n";
   text_table table{{"broker", "queue", "messages", "first offset", "last offset"}};
+  const auto shown = [this](std::int64_t offset) { return are_delayed_ ? "-" : grouped(offset); };
   for (const auto& [queue, span] : queues_)
     table.add({queue.broker.value, std::to_string(queue.id.value), grouped(span.count),
-               grouped(span.first), grouped(span.last)});
+               shown(span.first), shown(span.last)});
   return table.empty() ? text : text + table.render();
 }
 

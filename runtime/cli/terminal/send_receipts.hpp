@@ -17,7 +17,9 @@ namespace cafmq::program {
 /// What became of the sends: receipts as they come, counts at the end. Used by several threads.
 class send_receipts {
 public:
-  explicit send_receipts(bool as_json) : as_json_(as_json) {}
+  /// A delayed message gets its offset in the topic when it is due, so the summary shows none.
+  explicit send_receipts(bool as_json, bool are_delayed = false)
+      : as_json_(as_json), are_delayed_(are_delayed) {}
 
   void stored(const send_result& result);
   void ended(const transaction_result& result);
@@ -38,6 +40,7 @@ private:
   void count(const send_result& result);
 
   const bool as_json_;
+  const bool are_delayed_;
   mutable std::mutex mutex_;
   std::int64_t stored_ = 0;
   std::int64_t repeats_ = 0;                   ///< the topic had their deduplication keys
