@@ -122,6 +122,42 @@ def test_delayed_messages_count_and_leave_the_disk_with_their_topic(cluster):
     assert cluster.cafmq("consume bills --group audit --from first --count 1") == "unread\n"
 
 
+def test_a_burst_of_delayed_messages_is_shown_whole_and_with_the_limit(cluster):
+    cluster.standalone()
+    cluster.cafmq("topic create orders --size-limit 500M")
+    summary = cluster.cafmq("produce orders --count 100000 --size 100 --delay 2d")
+    shown = usage(cluster, "orders")
+    assert shown["sizeLimitBytes"] == 500 * MIB
+    assert shown.get("topicBytes", MIB * 20) >= MIB * 20  # it is left out while it is being counted
+    assert not re.search(r"\d +\d[\d,]* +\d[\d,]* +\d", summary), "the offsets are those of the timers"
+
+
+def test_doctor_does_not_give_one_topic_the_drops_of_two(cluster):
+    cluster.standalone("store.cleanResourceInterval=500")
+    for topic in ("clicks", "views"):
+        cluster.cafmq(f"topic create {topic} --size-limit 100K --at-limit expire")
+        cluster.run(f"consume {topic} --group of-{topic} --idle-exit 1", code=3)
+        send(cluster, topic, 300, "--batch", 10)
+        wait_for(lambda name=topic: f"topic {name} expired" in cluster.run("doctor", code=None).stdout, "the drop")
+        assert ("several cases" in cluster.run("doctor", code=None).stdout) == (topic == "views")
+
+
+@pytest.mark.parametrize("options", ["", "--pop", "--set protocol=ROCKETMQ", "--pop --set protocol=ROCKETMQ"])
+def test_a_consumer_holds_a_topic_that_is_created_after_it_has_left(cluster, options):
+    cluster.standalone("store.cleanResourceInterval=500")
+    for topic in ("orders", "oders"):
+        cluster.run(f"consume {topic} --group away --idle-exit 1 {options}", code=None)
+    assert "group remove-topic away oders" in cluster.cafmq("group show away")
+    cluster.ask("group remove-topic away oders")
+    assert "oders" not in cluster.cafmq("group show away")
+    cluster.cafmq("topic create orders")
+    send(cluster, "orders", 300)
+    cluster.cafmq("consume orders --group fast --count 300")
+    cluster.ask("topic update orders --size-limit 100K")
+    wait_for(lambda: "let group away catch up" in send(cluster, "orders", 1, code=None).stderr, "the refusal")
+    assert len(cluster.cafmq(f"consume orders --group away --count 300 {options}").splitlines()) == 300
+
+
 def test_the_size_of_a_tiered_topic_is_estimated():
     count = 6000
     with SingleNode() as node:

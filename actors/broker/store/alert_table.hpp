@@ -3,12 +3,19 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "messages/admin.hpp"
 
 namespace cafmq {
+
+/// For a sum of drops, whose earlier ones may concern another topic or group.
+inline std::string sentence_of_drops(const std::string& earlier, const std::string& last) {
+  const std::string several = "the sum of several cases, of which the last was: ";
+  return earlier.empty() || earlier == last || last.starts_with(several) ? last : several + last;
+}
 
 /// The stalls of a store, and the messages that it has dropped since the day before its start.
 class alert_table {
@@ -35,6 +42,7 @@ public:
   void add_drop(store_alert dropped, time_point now) {
     auto& [sum, last] = drops_[dropped.kind];
     dropped.messages += sum.messages;
+    dropped.sentence = sentence_of_drops(sum.sentence, dropped.sentence);
     sum = std::move(dropped);
     last = now;
   }

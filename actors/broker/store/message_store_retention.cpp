@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "actors/broker/store/alert_table.hpp"
 #include "actors/broker/store/light/light_queues.hpp"
 #include "actors/broker/store/log/truncated_records.hpp"
 #include "actors/broker/store/message_store.hpp"
@@ -45,10 +46,10 @@ std::size_t work_of(std::size_t reads) { return 1 + reads / 8; }
 /// An expiring segment can concern thousands of queues. The first sentence stands for all.
 void add_by_kind(std::vector<store_alert>& sums, store_alert dropped) {
   const auto at = std::ranges::lower_bound(sums, dropped.kind, {}, &store_alert::kind);
-  if (at != sums.end() && at->kind == dropped.kind)
-    at->messages += dropped.messages;
-  else
-    sums.insert(at, std::move(dropped));
+  if (at == sums.end() || at->kind != dropped.kind)
+    return static_cast<void>(sums.insert(at, std::move(dropped)));
+  at->messages += dropped.messages;
+  at->sentence = sentence_of_drops(at->sentence, dropped.sentence);
 }
 
 /// What is left only takes room, until the next change.

@@ -28,7 +28,7 @@ public:
   bool advance(const store_contents& contents, const consumer_positions& consumers,
                unit_budget budget);
   /// The unread messages that have expired since the last call; nullopt: none have.
-  std::optional<store_alert> take_dropped() { return std::exchange(dropped_, {}); }
+  std::vector<store_alert> take_dropped() { return std::exchange(dropped_, {}); }
 
 private:
   struct applied_limit {
@@ -46,7 +46,7 @@ private:
   std::map<topic_name, applied_limit> applied_;
   std::optional<topic_name> next_; ///< nullopt: between passes
   bool has_passed_ = false;
-  std::optional<store_alert> dropped_;
+  std::vector<store_alert> dropped_; ///< one for each topic
 };
 
 } // namespace cafmq

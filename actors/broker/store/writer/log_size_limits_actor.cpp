@@ -193,8 +193,8 @@ void log_size_limits::expire_slice() {
   if (is_expiring_) return log_.self->send(log_.self, posted_task{[this] { expire_slice(); }});
   for (auto& [name, topic] : topics_)
     topic.backlog.reset();
-  if (const auto dropped = expiry_.take_dropped(); dropped && !log_.role.is_copy() && !log_.ending)
-    log_.reporter.drop({*dropped});
+  if (const auto dropped = expiry_.take_dropped(); !log_.role.is_copy() && !log_.ending)
+    log_.reporter.drop(dropped);
 }
 
 void log_size_limits::tick() {

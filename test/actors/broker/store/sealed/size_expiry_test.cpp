@@ -28,7 +28,7 @@ TEST_CASE_FIXTURE(size_stage, "size_expiry: by default only consumed messages ex
   CHECK(start() == 70);
   CHECK(unconsumed() == 5);
   CHECK(size() == 30 * record_bytes);
-  CHECK_FALSE(expiry.take_dropped());
+  CHECK(expiry.take_dropped().empty());
 
   commit("late", "orders", 60); // it began on a master whose start had not moved as far
   apply_limits();
@@ -44,11 +44,11 @@ TEST_CASE_FIXTURE(size_stage, "size_expiry: the oldest messages of all queues ex
   CHECK(apply_limits(10) > 5);
   CHECK(std::vector{start(0), start(1), start(2)} == std::vector<std::int64_t>{21, 20, 20});
   CHECK(all("orders", 1).front() == "1061");
-  CHECK(expiry.take_dropped().value().messages == 16);
+  CHECK(expiry.take_dropped().at(0).messages == 16);
 
   restart();
   CHECK(size() == 29 * record_bytes);
-  CHECK_FALSE(expiry.take_dropped());
+  CHECK(expiry.take_dropped().empty());
 
   limit_to(60, true);
   apply_limits();
