@@ -31,8 +31,10 @@ TEST_CASE("group: a dead broker hides no lag, and a deleted group is gone everyw
   CHECK(deleted.at("deletedFrom") == json{"broker-a"});
 
   nodes.start_broker("broker-b");
-  CHECK(nodes.ask({"group", "delete", "billing"}).at(0).at("deletedFrom") == json{"broker-b"});
-  CHECK(nodes.ask({"group", "list"}).empty()); // groups of producers end with them
+  // It takes the deletion by itself. Groups of producers end with them.
+  const auto deadline = std::chrono::steady_clock::now() + 10s;
+  while (!nodes.ask({"group", "list"}).empty())
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
   nodes.ask({"group", "delete", "billing"}, 3);
 }
 

@@ -12,7 +12,7 @@
 namespace cafmq {
 
 /// For a sum of drops, whose earlier ones may concern another topic or group.
-inline std::string sentence_of_drops(const std::string& earlier, const std::string& last) {
+inline std::string text_of_drops(const std::string& earlier, const std::string& last) {
   const std::string several = "the sum of several cases, of which the last was: ";
   return earlier.empty() || earlier == last || last.starts_with(several) ? last : several + last;
 }
@@ -42,7 +42,7 @@ public:
   void add_drop(store_alert dropped, time_point now) {
     auto& [sum, last] = drops_[dropped.kind];
     dropped.messages += sum.messages;
-    dropped.sentence = sentence_of_drops(sum.sentence, dropped.sentence);
+    dropped.sentence = text_of_drops(sum.sentence, dropped.sentence);
     sum = std::move(dropped);
     last = now;
   }

@@ -120,7 +120,7 @@ void message_store::note_drop(const store_alert& dropped, wall_time_ms now) {
   auto& sum = drops_[dropped.kind];
   const bool is_first = sum.messages == 0 || !is_recent(sum, now);
   sum = {dropped.messages + (is_first ? 0 : sum.messages), now,
-         sentence_of_drops(is_first ? "" : sum.sentence, dropped.sentence)};
+         text_of_drops(is_first ? "" : sum.sentence, dropped.sentence)};
   is_manifest_due_ = true;
   if (is_first) save_manifest_soon();
 }

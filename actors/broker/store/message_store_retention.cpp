@@ -49,7 +49,7 @@ void add_by_kind(std::vector<store_alert>& sums, store_alert dropped) {
   if (at == sums.end() || at->kind != dropped.kind)
     return static_cast<void>(sums.insert(at, std::move(dropped)));
   at->messages += dropped.messages;
-  at->sentence = sentence_of_drops(at->sentence, dropped.sentence);
+  at->sentence = text_of_drops(at->sentence, dropped.sentence);
 }
 
 /// What is left only takes room, until the next change.

@@ -251,12 +251,12 @@ void size_expiry::apply(const store_contents& contents, const consumer_positions
 void size_expiry::note_dropped(const consumer_positions& consumers, const local_queue& queue,
                                queue_offset begin, queue_offset end) {
   for (const auto& unread : find_unread(consumers, queue, begin, end)) {
-    auto sentence = "unread messages of topic " + queue.topic.value
-                    + " expired at its size limit; raise the limit with "
-                    + advised_command("topic update", {queue.topic.value}, "--size-limit SIZE")
-                    + ", or delete the groups that are unused";
-    if (dropped_.empty() || dropped_.back().sentence != sentence)
-      dropped_.push_back({store_alert::expired_unread, 0, std::move(sentence)});
+    auto text = "unread messages of topic " + queue.topic.value
+                + " expired at its size limit; raise the limit with "
+                + advised_command("topic update", {queue.topic.value}, "--size-limit SIZE")
+                + ", or delete the groups that are unused";
+    if (dropped_.empty() || dropped_.back().sentence != text)
+      dropped_.push_back({store_alert::expired_unread, 0, std::move(text)});
     dropped_.back().messages += unread.messages;
   }
 }

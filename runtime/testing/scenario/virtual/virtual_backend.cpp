@@ -477,6 +477,37 @@ bool has_poison(const story& of) {
   });
 }
 
+/// News of what was healed are on their way. Members that get everything for themselves look every
+/// 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
+std::chrono::milliseconds reconnect_time(const story& of) {
+  const auto is_alone = [](const client_role& client) {
+    const auto* role = std::get_if<member_role>(&client.does);
+    return role && role->broadcasting;
+  };
+  return std::ranges::any_of(of.clients, is_alone) ? 7'000ms : 100ms;
+}
+
+/// The ledger must learn when each group began. A client can take seconds to reach the cluster.
+bool awaits_first_join(const story& of, simulation::simulated_cluster& cluster,
+                       const std::vector<event>& events) {
+  return std::ranges::any_of(of.clients, [&](const client_role& client) {
+    const auto* role = std::get_if<member_role>(&client.does);
+    if (role == nullptr || !cluster.runs(client.name)) return false;
+    const auto joins = " joins group " + role->group;
+    return std::ranges::none_of(events,
+                                [&](const event& one) { return one.text.ends_with(joins); });
+  });
+}
+
+/// A master deletes before it logs that, but it must not delete by an unconfirmed retention.
+bool has_unconfirmed_retention(const story& of, const std::vector<event>& events) {
+  return std::ranges::any_of(events, [&](const event& one) {
+    const auto index = static_cast<std::size_t>(one.step);
+    return one.tag == event_tag::step_failed && index < of.steps.size()
+           && of.steps[index].what == deed::retain;
+  });
+}
+
 } // namespace
 
 last_look virtual_backend::settle(std::chrono::milliseconds limit) {
@@ -494,13 +525,7 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
     return now() < first_deadline
            || (!skips && now() < deadline && has_consumed_since(events_, now() - 30s));
   };
-  // News of what was healed are on their way. Members that get everything for themselves look every
-  // 3 s whether a topic is back, connect with the next look, and nobody else knows what they lack.
-  const auto is_alone = [](const client_role& client) {
-    const auto* role = std::get_if<member_role>(&client.does);
-    return role && role->broadcasting;
-  };
-  cluster_.system.advance(std::ranges::any_of(scenario_.clients, is_alone) ? 7'000ms : 100ms);
+  cluster_.system.advance(reconnect_time(scenario_));
   // A broker whose disk was full looks every few seconds whether it can write again.
   if (delay > 0ms) cluster_.system.advance(11s);
   if (skips) cluster_.system.advance(2s); // a new master reads what is waiting
@@ -516,16 +541,7 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   };
   correct_retentions();
   await_quiet();
-  // The ledger must learn when each group began. A client can take seconds to reach the cluster.
-  const auto has_not_joined = [this](const auto& client) {
-    const auto* role = std::get_if<member_role>(&client.second.role.does);
-    return role != nullptr && cluster_.runs(client.first)
-           && std::ranges::none_of(events_,
-                                   [text = " joins group " + role->group](const event& one) {
-                                     return one.text.ends_with(text);
-                                   });
-  };
-  if (result.is_quiet && skips && std::ranges::any_of(clients_, has_not_joined)) {
+  if (result.is_quiet && skips && awaits_first_join(scenario_, cluster_, events_)) {
     resume_groups();
     pass_until(now() + 2 * longest_wait);
     await_quiet();
@@ -557,14 +573,8 @@ last_look virtual_backend::settle(std::chrono::milliseconds limit) {
   result.has_read_disks = true;
   for (const auto& broker : broker_names(scenario_))
     look_at_tier(broker, result);
-  // A master deletes before it logs that, but it must not delete by an unconfirmed retention.
-  const bool has_unconfirmed_retention = std::ranges::any_of(events_, [this](const event& one) {
-    const auto index = static_cast<std::size_t>(one.step);
-    return one.tag == event_tag::step_failed && index < scenario_.steps.size()
-           && scenario_.steps[index].what == deed::retain;
-  });
   auto expired = records_.expired_by_masters();
-  if (has_unconfirmed_retention) expired.clear();
+  if (has_unconfirmed_retention(scenario_, events_)) expired.clear();
   for (const auto& broker : broker_names(scenario_))
     compare_with_logs(cluster_, scenario_, master_of(broker), expired, result);
   return result;
