@@ -52,11 +52,11 @@ void remove_dropped_broadcasts(story& of) {
     }
 }
 
-/// Nothing is kept for a group that does not exist yet. So where days pass, a late consumer also
-/// runs at the beginning, and then is away.
+/// Nothing is kept for a group that does not exist yet. So where days pass or queues can go, a
+/// late consumer also runs at the beginning, and then is away.
 void introduce_late_consumers(story& of) {
   constexpr std::chrono::milliseconds visit{2'500}; // a gRPC consumer joins after a second
-  if (!has_step(of, {deed::skip})) return;
+  if (!has_step(of, {deed::skip, deed::change_topic})) return;
   for (const auto& client : of.clients) {
     if (!std::holds_alternative<member_role>(client.does) || is_there_at_first(of, client.name))
       continue;
