@@ -102,11 +102,23 @@ auto start_finder(const group_name& group, const std::shared_ptr<const store_vie
   };
 }
 
+/// A slave can act for its master without having followed it since its start. Its store does not
+/// know then that it is a copy.
+log_past past_for_groups(log_past past, const broker_config& config,
+                         std::shared_ptr<const broker_counters> counters) {
+  if (config.broker_id != 0 && config.controller_addr.empty())
+    past.is_copy = [is_copy = past.is_copy, counters = std::move(counters)] {
+      return is_copy() || !counters->is_master;
+    };
+  return past;
+}
+
 /// Remembers in `owned` whom it has started.
 auto group_maker(const broker_config& config, const std::shared_ptr<const store_view>& view,
-                 const log_past& past, const broker_parts& of, const read_budgets& reads,
+                 const log_past& of_store, const broker_parts& of, const read_budgets& reads,
                  const std::shared_ptr<shared_cuts>& cuts,
                  const std::shared_ptr<std::vector<caf::actor_addr>>& owned) {
+  const auto past = past_for_groups(of_store, config, of.counters);
   return [=, metadata = of.metadata_store, clock = of.clock, counters = of.counters](
            caf::actor_system& in, group_progress stored, const local_broker_handle& host_of) {
     const auto given = [counters, group = stored.group](const local_queue& queue) {
