@@ -41,9 +41,8 @@ peer_sync sync_marks::status(time_point now) const {
   if (!is_alone_) result.with_all = listed_at_.time; // a broker may have joined since
   for (const auto& [name, other] : others_) {
     result.with_all = std::min(result.with_all, other.known_at_least);
-    if (other.is_silent) continue;
     result.with_current = std::min(result.with_current, other.known.time);
-    result.log_end = std::min(result.log_end, other.known.log_end);
+    if (!other.is_silent) result.log_end = std::min(result.log_end, other.known.log_end);
   }
   return result;
 }

@@ -38,7 +38,8 @@ TEST_CASE("sync marks: nothing that is newer than the last comparison expires as
 
   marks.complete({{"b"}}, {begin + 80 * hour, {900}});
   const auto status = marks.status(start + 80h);
-  CHECK(status.log_end.value == 900); // a stopped broker does not suspend the size limits
+  CHECK(status.log_end.value == 900);      // a stopped broker does not suspend the size limits
+  CHECK(status.with_current == begin + 2); // a group may have started there since
   CHECK(status.limit_expiry(begin + 70 * hour, 72h, 0) == begin + 70 * hour);
   CHECK(status.limit_expiry(begin + 80 * hour, 72h, 0) == begin + 2 + 72 * hour);
   CHECK(marks.problem(begin + 70 * hour, 72h, start + 70h).empty());
