@@ -375,8 +375,10 @@ caf::expected<std::vector<log_position>> key_index::find(const index_query& quer
 }
 
 caf::expected<std::vector<log_position>> key_index::find_in_newest(const index_query& query) const {
+  constexpr std::int64_t entries_min = 100'000; // if the files are small
   std::vector<log_position> found;
-  for (std::size_t age = 1; age <= 2; ++age) {
+  for (std::size_t age = 1;
+       age <= 2 || static_cast<std::int64_t>(age - 2) * config_.entries < entries_min; ++age) {
     std::unique_lock lock{mutex_};
     if (age > files_.size()) break;
     const auto chain = files_[files_.size() - age].index->chain(query.hash);
