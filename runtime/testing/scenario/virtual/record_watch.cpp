@@ -36,7 +36,8 @@ void record_watch::starts(const std::string& process) {
       || std::ranges::none_of(story_.topics, &topic_role::expires_at_size_limit))
     return;
   cluster_.disk(process).now.on_remove = [this, process](const std::string& path) {
-    if (path.starts_with("commitlog") && cluster_.runs(process)) will_copy(process);
+    if (path.starts_with("commitlog") && cluster_.runs(process) && !changed_.contains(process))
+      seen_[process].records.merge(contents_of(cluster_, story_, {process}).records);
   };
 }
 
