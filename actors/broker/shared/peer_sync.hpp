@@ -14,9 +14,10 @@ struct peer_sync {
   /// It has just become the master, and waits for its first comparison.
   bool is_pending = false;
   wall_time_ms with_all = INT64_MAX;
-  /// Without the brokers that it has compared with once, and that are silent now.
+  /// The oldest last comparison with another broker, but not before this one became the master.
   wall_time_ms with_current = INT64_MAX;
-  log_position log_end{INT64_MAX}; ///< at `with_current`
+  /// At that time, without the brokers that it has compared with once, and that are silent now.
+  log_position log_end{INT64_MAX};
 
   /// The time as of which messages may expire. `consumed_time`: how long consumed messages stay.
   /// `last_expiry`: the time of the last round in which a master let messages expire.

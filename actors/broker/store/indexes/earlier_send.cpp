@@ -82,9 +82,9 @@ private:
       if (auto found = first_match(contents_.repeats.ids().find(id_hash_of(sent)), sent))
         return found;
     // An attempt has stored neighbours, so the index is needed only where such a run can begin.
-    // It has left out each message whose key was held.
-    if (!(is_in_run_ || checks_keys(batch_)) || !needs_key_index(contents_, batch_, sent, now_))
-      return std::nullopt;
+    // It has left out each message whose key was held, and a power failure can have taken any.
+    const bool may_begin_run = is_in_run_ || checks_keys(batch_) || has_damage_;
+    if (!may_begin_run || !needs_key_index(contents_, batch_, sent, now_)) return std::nullopt;
     if (behind_last_)
       if (auto found = first_match({*behind_last_}, sent)) return found;
     return first_match(candidates(sent, id), sent);
@@ -173,6 +173,7 @@ private:
   const store_contents& contents_;
   const local_send& batch_;
   wall_time_ms now_;
+  bool has_damage_ = batch_.repeated && !contents_.damage.all().empty();
   bool is_in_run_ = true; ///< this is the first draft, or the last one was found
   std::optional<log_position> behind_last_;
   std::set<log_position> taken_;

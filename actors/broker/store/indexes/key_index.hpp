@@ -208,7 +208,7 @@ public:
                                                 wall_time_ms end, std::size_t count_max) const;
   /// The same, but where it runs out of steps it returns what it has found.
   caf::expected<std::vector<log_position>> find(const index_query& query) const;
-  /// Reads only the newest file and the one before it, so it needs no range of times.
+  /// Reads only the newest files, at least two, so it needs no range of times.
   caf::expected<std::vector<log_position>> find_in_newest(const index_query& query) const;
 
 private:
