@@ -275,8 +275,10 @@ void deterministic_system::later(caf::timespan delay, std::function<void()> what
     caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(job)));
 }
 
+/// Slow syncs let time pass. If heartbeats then cause further syncs, actors are ready for ever.
 void deterministic_system::settle() {
-  while (scheduler_.step()) {
+  const auto end = now() + std::chrono::minutes{10};
+  while (now() <= end && scheduler_.step()) {
   }
 }
 
