@@ -100,7 +100,9 @@ void queue_consumer::answer(std::int64_t ticket, const pulled_messages& pulled, 
   if (!has_some && pulled.status != pull_status::no_new_message) return correct(pulled, now, out);
   slave_ = now < no_slave_before_ ? 0 : pulled.suggested_member;
   last_failure_ = errc::none;
-  if (pulled.history != queue_history{}) history_ = pulled.history;
+  // A slave's unconfirmed records may be others than those that we have had from its master.
+  const bool is_ahead = server_ == server_role::stand_in && pulled.next > pulled.max;
+  if (pulled.history != queue_history{} && !is_ahead) history_ = pulled.history;
   if (!pulled.damaged.empty()) report_damaged(pulled.damaged, out);
   if (pulled.status == pull_status::found) return take(pulled, now, out);
   bool moved = pulled.next > messages_.next();

@@ -71,7 +71,11 @@ void answer_pull(session_pointer self, const answer_slip& to, const read_ahead::
   const auto held = session.pulls.extract(to.opaque);
   if (held.empty()) return;
   if (const auto& pull = held.mapped(); pulls_as_member(session, pull.group, pull.queue.topic)) {
-    const queue_position next{pull.queue, part.from.next, part.from.history};
+    queue_position next{pull.queue, part.from.next, part.from.history};
+    // That position is from another replica. The records before it here may yet be truncated.
+    if (next.offset == pull.from && next.offset > part.from.max)
+      next.history.log_epoch =
+        session.queues.history_at(pull.group, pull.queue, pull.from).log_epoch;
     session.queues.pulled(pull.group, next);
     // The client may miss or ignore this response, and its next pull would look valid.
     if (part.from.status == pull_status::history_changed) {
