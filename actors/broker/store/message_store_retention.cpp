@@ -43,7 +43,7 @@ void keep_from(retention_decision& decision, const segmented_log& log, log_posit
 /// How much of a slice's budget a queue takes.
 std::size_t work_of(std::size_t reads) { return 1 + reads / 8; }
 
-/// An expiring segment can concern thousands of queues. The first sentence stands for all.
+/// An expiring segment can concern thousands of queues. The last sentence stands for all.
 void add_by_kind(std::vector<store_alert>& sums, store_alert dropped) {
   const auto at = std::ranges::lower_bound(sums, dropped.kind, {}, &store_alert::kind);
   if (at == sums.end() || at->kind != dropped.kind)

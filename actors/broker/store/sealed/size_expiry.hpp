@@ -27,7 +27,7 @@ public:
   /// Continues the pass over the limited topics, or begins one. False: the pass has ended.
   bool advance(const store_contents& contents, const consumer_positions& consumers,
                unit_budget budget);
-  /// The unread messages that have expired since the last call; nullopt: none have.
+  /// The unread messages that have expired since the last call, by topic.
   std::vector<store_alert> take_dropped() { return std::exchange(dropped_, {}); }
 
 private:
