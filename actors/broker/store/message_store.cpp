@@ -298,14 +298,12 @@ bool message_store::probe() {
 
 flush_job message_store::start_sync() {
   assert(!repair_.is_broken());
-  // A larger sync spends little of its time on metadata, and zeros would double its bytes.
-  constexpr std::int64_t small_sync_bytes = std::int64_t{256} * 1024;
   flush_job job;
   job.is_log_only = true;
   job.log_end = visible_;
   job.log_files = contents_->log.flusher_files_between(synced_, visible_);
-  if (!job.log_files.empty() && unsynced_bytes() < small_sync_bytes && !refusal())
-    job.ahead = contents_->log.take_range_ahead(visible_);
+  if (!job.log_files.empty() && !refusal())
+    job.ahead = contents_->log.take_range_ahead(visible_, unsynced_bytes());
   return job;
 }
 

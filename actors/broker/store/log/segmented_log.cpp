@@ -129,7 +129,12 @@ caf::expected<void> segmented_log::write(log_position at, std::span<const std::u
   return target.file->write(at.value - target.first, bytes);
 }
 
-segmented_log::zero_range segmented_log::take_range_ahead(log_position end) {
+segmented_log::zero_range segmented_log::take_range_ahead(log_position end,
+                                                          std::int64_t sync_bytes) {
+  // Zeros cost time per byte, and save time per sync. Small syncs occur between large ones, too.
+  constexpr std::int64_t small_sync_bytes = std::int64_t{64} * 1024;
+  usual_sync_bytes_ += (sync_bytes - usual_sync_bytes_) / 16;
+  if (usual_sync_bytes_ >= small_sync_bytes) return {};
   // One sync writes each step and its metadata, so a larger one would delay that sync.
   const auto step = std::min<std::int64_t>(1 << 20, segment_bytes_ / 16);
   const auto from = std::max(written_ahead_, end);

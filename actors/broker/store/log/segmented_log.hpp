@@ -49,8 +49,9 @@ public:
     std::int64_t from = 0;
     std::int64_t to = 0;
   };
-  /// What is due to be written ahead when the log ends at `end`. Each range is returned once.
-  zero_range take_range_ahead(log_position end);
+  /// What is due to be written ahead with a sync of the `sync_bytes` before `end`. Each range is
+  /// returned once.
+  zero_range take_range_ahead(log_position end, std::int64_t sync_bytes);
 
   /// Files that hold any of `from`..`to`; none when that is empty.
   std::vector<store_file_ptr> files_between(log_position from, log_position to) const;
@@ -102,6 +103,7 @@ private:
   std::int64_t segment_bytes_;
   segment_list segments_; // the writer's
   log_position written_ahead_;
+  std::int64_t usual_sync_bytes_ = 0;         // a moving average
   std::atomic<std::int64_t> next_wanted_{-1}; // where the file to be made ahead begins; -1: none
   std::mutex next_mutex_;                     // held while it is made; guards the next two
   std::int64_t next_made_ = -1;               // its file may exist

@@ -90,3 +90,28 @@ TEST_CASE("segmented_log: a synced segment is synced again after a truncation in
     CHECK(log.flusher_files_between({end}, {end + 1}).size() == 1);
   }
 }
+
+TEST_CASE(
+  "segmented_log: zeros are written ahead of small syncs, but not of those between large ones") {
+  constexpr std::int64_t segment_bytes = 16 << 20;
+  memory_directory directory;
+  REQUIRE(directory.create("log/" + segment_name(0), segment_bytes));
+  segmented_log log{directory, "log", segment_bytes};
+  REQUIRE(log.load());
+  log_position end;
+  const auto zeros_for = [&](int syncs, std::int64_t even_bytes, std::int64_t odd_bytes) {
+    std::int64_t zeros = 0;
+    for (int i = 0; i < syncs; ++i) {
+      const auto bytes = i % 2 == 0 ? even_bytes : odd_bytes;
+      end = end + bytes;
+      const auto range = log.take_range_ahead(end, bytes);
+      CHECK((!range.file || range.from >= end.value));
+      zeros += range.to - range.from;
+    }
+    return zeros;
+  };
+  CHECK(zeros_for(100, 20'000, 20'000) >= 2'000'000);
+  zeros_for(12, 300'000, 1'000);
+  CHECK(zeros_for(40, 300'000, 1'000) == 0);
+  CHECK(zeros_for(100, 1'000, 1'000) == 1 << 20);
+}
