@@ -31,8 +31,6 @@ namespace network = caf::io::network;
 using network::rw_state;
 
 constexpr std::size_t large_turn_bytes = std::size_t{16} * 1024;
-/// More is written at once, while it is in the CPU cache.
-constexpr std::size_t gathered_bytes_max = std::size_t{64} * 1024;
 
 struct discarding_policy : caf::policy::tcp {
   static rw_state write_some(std::size_t& result, network::native_socket, const void*,

@@ -37,7 +37,7 @@ void abort_link(caf::io::scribe& link);
 /// Whether the last read has left bytes in the socket. Pre: likewise.
 bool has_unread_bytes(caf::io::scribe& link);
 
-/// A connection for CAF's node protocol. With several I/O threads, one of them serves its socket.
+/// A connection for CAF's node protocol. At a node, a link loop serves its socket.
 /// If a dialed node answers with a refusal, that is stored in `refusal` before the connection
 /// fails.
 caf::io::scribe_ptr make_native_scribe(caf::io::network::multiplexer& backend,

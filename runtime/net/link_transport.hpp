@@ -22,6 +22,9 @@ namespace cafmq {
 /// times, and a light client's request would wait for all that work. Native messages are batches.
 inline constexpr std::size_t client_turn_bytes = std::size_t{64} * 1024;
 inline constexpr std::size_t native_turn_bytes = std::size_t{256} * 1024;
+/// Less output waits for the end of the turn. More is written at once, while it is in the CPU
+/// cache.
+inline constexpr std::size_t gathered_bytes_max = std::size_t{64} * 1024;
 
 /// Reads ahead, because CAF asks for a header, then for what follows it, then whether there is
 /// more.

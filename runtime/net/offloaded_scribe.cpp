@@ -1,12 +1,12 @@
 #include "runtime/net/offloaded_scribe.hpp"
 
-#include <array>
 #include <caf/io/network/default_multiplexer.hpp>
 #include <caf/io/network/event_handler.hpp>
 #include <caf/make_counted.hpp>
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -15,6 +15,7 @@
 #include "runtime/net/basp_scribe.hpp"
 #include "runtime/net/retransmission_limit.hpp"
 #include "runtime/system/basp_link.hpp"
+#include "runtime/system/event_loop.hpp"
 #include "runtime/system/socket_host.hpp"
 
 namespace cafmq {
@@ -110,17 +111,17 @@ private:
   }
 
   void read() {
-    std::array<char, std::size_t{64} * 1024> piece;
+    constexpr std::size_t piece_bytes = std::size_t{64} * 1024;
     transport_.begin_turn();
-    for (;;) {
-      std::size_t size = 0;
-      if (transport_.read_some(size, fd(), piece.data(), piece.size())
-          == network::rw_state::failure)
-        return end();
-      if (size == 0) break;
-      append_bytes(received_, std::span{piece}.first(size));
+    auto outcome = network::rw_state::success;
+    for (std::size_t size = 1; size > 0 && outcome != network::rw_state::failure;) {
+      const auto known = received_.size();
+      received_.resize_and_overwrite(known + piece_bytes, [&](char* bytes, std::size_t) {
+        outcome = transport_.read_some(size, fd(), bytes + known, piece_bytes);
+        return known + size;
+      });
     }
-    dispatch();
+    outcome == network::rw_state::failure ? end() : dispatch();
   }
 
   void dispatch() {
@@ -133,7 +134,8 @@ private:
     }
     lock.unlock();
     auto rest = link_ ? link_->dispatch(received_, std::chrono::steady_clock::now())
-                      : std::exchange(received_, {});
+                      : std::vector<char>{received_.begin(), received_.end()};
+    if (!link_) received_.clear();
     if (rest.empty()) return;
     lock.lock();
     inbound_ = std::move(rest);
@@ -159,7 +161,13 @@ private:
 
   void send_queued() {
     serialize_queued();
-    if (!is_writing_) write();
+    if (is_writing_) return;
+    if (outbound_.size() >= gathered_bytes_max) return write();
+    if (std::exchange(is_write_due_, true)) return;
+    event_loop::current()->at_end_of_turn([self = shared_from_this()] {
+      self->is_write_due_ = false;
+      if (!self->has_ended_ && !self->is_writing_) self->write();
+    });
   }
 
   void write() {
@@ -212,11 +220,12 @@ private:
   link_transport transport_; // of the I/O loop, like the rest of this block
   backlog_entry backlog_;
   std::shared_ptr<offloaded_socket> self_;
-  std::vector<char> received_;
+  std::string received_;      // it can grow without being zeroed
   std::vector<output> taken_; // from `queued_`
   std::vector<char> outbound_;
   std::vector<char> current_;
   std::size_t unwritten_ = 0; // at the end of `current_`
+  bool is_write_due_ = false; // at the end of this turn
   bool is_writing_ = false;
   bool is_draining_ = false;
 

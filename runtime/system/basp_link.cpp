@@ -212,12 +212,12 @@ void basp_link::close() {
   if (auto* broker = std::exchange(broker_, nullptr)) broker->links->remove(connection_);
 }
 
-std::vector<char> basp_link::dispatch(std::vector<char>& received, time_point now) {
+std::vector<char> basp_link::dispatch(std::string& received, time_point now) {
   const std::lock_guard lock{mutex_};
   const auto delivered = deliver_leading(received);
   const auto end = bypass::end_of_whole_frames(received, delivered);
   std::vector<char> for_broker{received.data() + delivered, received.data() + end};
-  received.erase(received.begin(), received.begin() + static_cast<std::ptrdiff_t>(end));
+  received.erase(0, end);
   bypassed_bytes_ += delivered;
   if (for_broker.empty() && delivered > 0
       && (bypassed_bytes_ >= bypass::bypassed_bytes_max

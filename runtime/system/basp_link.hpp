@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <span>
+#include <string>
 #include <vector>
 
 // CAF passes each message between nodes through one actor on the main loop, the BASP broker. Here
@@ -55,7 +56,7 @@ public:
   /// Removes whole frames from the start of `received`. It delivers the messages before the first
   /// frame that needs the BASP broker, and returns the input for that broker. To keep the order,
   /// the next call must wait until the broker has consumed that input.
-  std::vector<char> dispatch(std::vector<char>& received, time_point now);
+  std::vector<char> dispatch(std::string& received, time_point now);
 
 private:
   std::size_t deliver_leading(std::span<const char> frames);

@@ -35,6 +35,7 @@ public:
       for_links.push_back(&loops_.emplace_back(actors, watch_, "cafmq.link." + std::to_string(i)));
     for (std::size_t i = 0; i + 1 < for_links.size(); ++i)
       link_counts_.emplace_back(for_links[i], [](const auto*) {});
+    if (for_links.empty()) link_counts_.emplace_back(&loops_.front(), [](const auto*) {});
   }
 
   /// An actor that is released may still send to another loop.
@@ -54,7 +55,7 @@ public:
       threads_.emplace_back(
         [loop] { run_as_system_thread(loop->system(), [loop] { loop->run(); }); });
     }
-    if (!for_links.empty()) spawn_bypassed_basp_broker(*this);
+    spawn_bypassed_basp_broker(*this);
     middleman::start();
   }
 
@@ -68,9 +69,8 @@ public:
 
   std::shared_ptr<caf::io::network::multiplexer> acquire_least_used() {
     const std::lock_guard lock{mutex_};
-    const auto found =
-      std::ranges::min_element(link_counts_, {}, [](const auto& one) { return one.use_count(); });
-    return found == link_counts_.end() ? nullptr : *found;
+    return *std::ranges::min_element(link_counts_, {},
+                                     [](const auto& one) { return one.use_count(); });
   }
 
   std::vector<caf::io::network::multiplexer*> for_clients, for_links;

@@ -36,8 +36,8 @@ std::vector<caf::io::network::multiplexer*> client_loops(caf::actor_system& syst
 /// wait behind those. The last has no link: it reads the log for replicas.
 std::vector<caf::io::network::multiplexer*> link_loops(caf::actor_system& system);
 
-/// The link loop with the fewest links; null: there is none. The result counts as one link while it
-/// lives, and does not own the loop. Any thread may call it.
+/// The link loop with the fewest links, or else the main loop. Null: `system` has CAF's own loop.
+/// The result counts as one link while it lives, and does not own the loop. Any thread may call it.
 std::shared_ptr<caf::io::network::multiplexer> acquire_link_loop(caf::actor_system& system);
 
 /// Where actors of `system` run that pass on what comes from sockets: the loop of the calling

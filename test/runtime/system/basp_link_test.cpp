@@ -76,13 +76,19 @@ struct fed_link {
                    caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(text))}
       .serialize(context, to);
   }
+  void append(std::string text, std::string& to) {
+    bytes frame;
+    append(std::move(text), frame);
+    to.append(frame.begin(), frame.end());
+  }
   bytes dispatch(std::chrono::milliseconds time = {}) {
     return link->dispatch(received, basp_link::time_point{time});
   }
 
   peer node{2};
   std::shared_ptr<basp_link> link;
-  bytes received, heartbeat;
+  std::string received;
+  bytes heartbeat;
 };
 
 } // namespace

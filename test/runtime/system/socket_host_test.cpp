@@ -26,7 +26,7 @@ TEST_CASE("socket_host: one I/O thread is the main loop") {
   auto system = make_actor_system({.scheduler_threads = 1, .io_threads = 1});
   CHECK(client_loops(*system).empty());
   CHECK(link_loops(*system).empty());
-  CHECK_FALSE(static_cast<bool>(acquire_link_loop(*system)));
+  CHECK(acquire_link_loop(*system).get() == &system->middleman().backend());
   CHECK(home_at_sockets(*system) == &system->middleman().backend());
 }
 
