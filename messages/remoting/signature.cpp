@@ -54,13 +54,21 @@ std::string hmac_sha1(std::string_view secret, std::string_view text, std::strin
     return reinterpret_cast<const unsigned char*>(some.empty() ? "" : some.data());
   };
   auto* const context = hmac_context();
+  // Setting a key takes as long as signing a small request, and most requests have the last one.
+  thread_local std::string last_secret;
+  const bool has_key = !secret.empty() && is_equal(secret, last_secret);
+  if (!has_key) last_secret.clear();
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   std::size_t size = 0;
-  if (context == nullptr || EVP_MAC_init(context, bytes(secret), secret.size(), nullptr) != 1
+  if (context == nullptr
+      || (has_key ? EVP_MAC_init(context, nullptr, 0, nullptr)
+                  : EVP_MAC_init(context, bytes(secret), secret.size(), nullptr))
+           != 1
       || EVP_MAC_update(context, bytes(text), text.size()) != 1
       || EVP_MAC_update(context, bytes(more), more.size()) != 1
       || EVP_MAC_final(context, digest.data(), &size, digest.size()) != 1)
     return {};
+  if (!has_key) last_secret = secret;
   return {reinterpret_cast<const char*>(digest.data()), size};
 }
 

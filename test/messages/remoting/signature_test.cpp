@@ -45,4 +45,16 @@ TEST_CASE("signature: it covers the body, and not what some clients leave out") 
   CHECK_FALSE(is_signed_with(request, "secret"));
 }
 
+TEST_CASE("signature: a digest depends on its own secret, and not on the one before") {
+  const auto first = hmac_sha1("first", "text", "");
+  CHECK(hmac_sha1("first", "text", "") == first);
+  const auto other = hmac_sha1("other", "text", "");
+  const auto without = hmac_sha1("", "text", "");
+  CHECK(other != first);
+  CHECK(without != other);
+  CHECK(hmac_sha1("other", "text", "") == other);
+  CHECK(hmac_sha1("first", "te", "xt") == first);
+  CHECK(hmac_sha1("", "text", "") == without);
+}
+
 } // namespace signature_test
