@@ -36,21 +36,30 @@ std::string escape_of(char32_t code) {
 std::string escaped_except(std::string_view text, std::string_view kept) {
   std::string result;
   result.reserve(text.size());
+  std::size_t copied = 0;
+  const auto replace = [&](std::size_t at, std::size_t size, std::string_view escape) {
+    result.append(text.substr(copied, at - copied)).append(escape);
+    return copied = at + size;
+  };
   for (std::size_t at = 0; at < text.size();) {
+    if (text[at] >= ' ' && text[at] <= '~') {
+      ++at;
+      continue;
+    }
     const auto character = text.substr(at, character_length(text, at));
     if (character.empty()) {
       char byte[8];
-      std::snprintf(byte, sizeof byte, "\\x%02x", static_cast<unsigned char>(text[at++]));
-      result += byte;
+      std::snprintf(byte, sizeof byte, "\\x%02x", static_cast<unsigned char>(text[at]));
+      at = replace(at, 1, byte);
       continue;
     }
     const auto code = code_point_of(character);
     if (controls_display(code) && kept.find(character) == std::string_view::npos)
-      result += escape_of(code);
+      at = replace(at, character.size(), escape_of(code));
     else
-      result += character;
-    at += character.size();
+      at += character.size();
   }
+  result.append(text.substr(copied));
   return result;
 }
 

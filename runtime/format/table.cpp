@@ -126,6 +126,8 @@ std::string shortened(std::string_view text, std::size_t width) {
     const auto character = text.substr(i, next - i);
     if (is_control(text[i]))
       line += ' ';
+    else if (character.size() == 1 && static_cast<unsigned char>(text[i]) < 0x80)
+      line += text[i];
     else
       line += printable_line(character) == character ? character : "\uFFFD";
     ++columns;
