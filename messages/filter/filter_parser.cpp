@@ -285,6 +285,9 @@ private:
       return inside;
     }
     if (token.is == token_type::name) {
+      // A group would pass all messages, although Apache's clients show them with that property.
+      if (token.text == "CLUSTER")
+        refuse(token.position, "brokers do not store CLUSTER; filter by a property of your own");
       node.is = node_type::property;
       node.texts.emplace_back(token.text);
     } else if (token.is == token_type::text) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "messages/codec/properties.hpp"
+#include "messages/constant_properties.hpp"
 
 namespace cafmq {
 
@@ -83,7 +84,10 @@ filter_value property_filter::value(std::size_t at, named_values properties) con
       return node.texts.empty() ? node.value : filter_value::of(node.texts[0]);
     case node_type::property: {
       const auto found = properties[node.first];
-      return found.empty() ? filter_value{} : filter_value::of(found);
+      if (!found.empty()) return filter_value::of(found);
+      const std::string_view name = node.texts[0];
+      if (name == region_property) return filter_value::of(default_region);
+      return name == trace_property ? filter_value::of(std::string_view{"true"}) : filter_value{};
     }
     case node_type::conjunction: return both(node, properties);
     case node_type::disjunction: return either(node, properties);

@@ -29,6 +29,8 @@ TEST_CASE("filter_parser: a wrong expression is refused with its column and what
         == "5: the expression ends too early; write a property, a number, a 'text', TRUE or FALSE");
   CHECK(problem("")
         == "1: the expression ends too early; write a property, a number, a 'text', TRUE or FALSE");
+  CHECK(problem("a = 1 AND CLUSTER = 'East'")
+        == "11: brokers do not store CLUSTER; filter by a property of your own");
   CHECK(problem("a != 3") == "3: != is not known; write <>");
   CHECK(problem("a = \"x\"") == "5: strings need single quotes: 'text'");
   CHECK(problem("a = 'x") == "5: this string is not terminated; close it with '");
@@ -52,6 +54,14 @@ TEST_CASE("filter_parser: a wrong expression is refused with its column and what
   CHECK(problem("(a = 1") == "7: the expression ends too early; write ) here");
   CHECK(problem("a = 'ü' §") == "9: this character is not allowed here"); // characters, not bytes
   CHECK(problem("a = 1 /* b") == "6: a comment is not terminated; close it with */");
+}
+
+TEST_CASE("filter_parser: a filter sees the constant properties that a delivery adds") {
+  const auto usual = property_filter::parse("MSG_REGION = 'DefaultRegion' AND TRACE_ON = TRUE");
+  REQUIRE(usual);
+  CHECK(usual->accepts(""));
+  CHECK_FALSE(usual->accepts("MSG_REGION\001South\002"));
+  CHECK_FALSE(usual->accepts("TRACE_ON\001false\002"));
 }
 
 TEST_CASE("filter_parser: neither brackets nor long chains exhaust the stack") {
