@@ -1,8 +1,10 @@
 #include "actors/gateway/broker_properties.hpp"
 
+#include <algorithm>
 #include <span>
 #include <vector>
 
+#include "messages/append_bytes.hpp"
 #include "messages/codec/big_endian.hpp"
 #include "messages/codec/properties.hpp"
 #include "messages/message.hpp"
@@ -14,7 +16,7 @@ namespace {
 /// The cluster comes last, since some records have only that.
 std::string encode_broker_properties(std::string_view cluster) {
   std::string result;
-  append_property(result, region_property, region);
+  append_property(result, region_property, default_region);
   append_property(result, trace_property, "true");
   if (!cluster.empty()) append_property(result, property::cluster, cluster);
   return result;
@@ -23,7 +25,7 @@ std::string encode_broker_properties(std::string_view cluster) {
 /// The part of the broker's properties, `all`, that belongs in front of `properties`.
 std::string_view lacking_part(std::string_view all, std::string_view properties) {
   constexpr auto tracing_bytes =
-    property_size(region_property, region) + property_size(trace_property, "true");
+    property_size(region_property, default_region) + property_size(trace_property, "true");
   auto begin = std::size_t{0}, end = all.size();
   for_each_property(properties, [&](std::string_view name, std::string_view) {
     if (name == region_property) begin = tracing_bytes;
@@ -46,11 +48,12 @@ std::size_t count_records(std::span<const std::uint8_t> records) {
 
 /// The properties are the last field of a record. Ours go first, because the last one of a stored
 /// block may lack its terminator.
-void append_completed(std::string& out, std::string_view bytes, std::string_view properties,
+void append_completed(std::vector<char>& out, std::string_view bytes, std::string_view properties,
                       std::string_view added) {
   const auto start = out.size();
   const auto head = bytes.size() - properties.size();
-  out.append(bytes.substr(0, head)).append(added).append(properties);
+  for (const auto part : {bytes.substr(0, head), added, properties})
+    append_bytes(out, part);
   auto* record = reinterpret_cast<std::uint8_t*>(out.data() + start);
   store_big_endian(record, static_cast<std::int32_t>(bytes.size() + added.size()));
   store_big_endian(record + head - sizeof(std::int16_t),
@@ -76,25 +79,26 @@ void append_with_properties(std::string& out, const record_view& record,
   out.append(reinterpret_cast<const char*>(copy.data()), copy.size());
 }
 
-std::string_view for_delivery(std::string_view records, std::string_view cluster,
-                              std::string& buffer) {
-  buffer.clear();
-  if (records.empty()) return records;
+void append_for_delivery(std::vector<char>& out, std::string_view records,
+                         std::string_view cluster) {
   const auto all = encode_broker_properties(cluster);
-  std::size_t at = 0, copied = 0;
   const std::span bytes{reinterpret_cast<const std::uint8_t*>(records.data()), records.size()};
+  if (const auto size = out.size() + records.size() + count_records(bytes) * all.size();
+      size > out.capacity())
+    out.reserve(std::max(size, 2 * out.size()));
   for_each_record(bytes, [&](const record_view& record) {
     const auto size = static_cast<std::size_t>(record.size);
-    if (const auto added = lacking_part(all, record.properties); !added.empty()) {
-      if (copied == 0) buffer.reserve(records.size() + count_records(bytes) * all.size());
-      buffer.append(records.substr(copied, at - copied));
-      append_completed(buffer, records.substr(at, size), record.properties, added);
-      copied = at + size;
-    }
-    at += size;
+    append_completed(out, records.substr(0, size), record.properties,
+                     lacking_part(all, record.properties));
+    records.remove_prefix(size);
   });
-  if (copied == 0) return records;
-  return buffer.append(records.substr(copied));
+  append_bytes(out, records);
+}
+
+std::string for_delivery(std::string_view records, std::string_view cluster) {
+  std::vector<char> delivered;
+  append_for_delivery(delivered, records, cluster);
+  return {delivered.begin(), delivered.end()};
 }
 
 } // namespace cafmq::gateway

@@ -102,4 +102,7 @@ void append_request(std::vector<char>& out, header_format format, request_code c
                     std::int32_t opaque, std::int32_t flag, const command_fields& fields,
                     std::string_view body = {});
 
+/// Counts so many more bytes as the body of the frame that begins at `frame`.
+void extend_frame(char* frame, std::size_t body_bytes);
+
 } // namespace cafmq::remoting

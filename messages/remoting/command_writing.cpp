@@ -184,4 +184,10 @@ void append_request(std::vector<char>& out, header_format format, request_code c
   put_frame(out, format, {static_cast<std::int32_t>(code), opaque, flag, {}, fields}, body);
 }
 
+void extend_frame(char* frame, std::size_t body_bytes) {
+  auto* size = reinterpret_cast<std::uint8_t*>(frame);
+  store_big_endian(size,
+                   static_cast<std::uint32_t>(load_big_endian<std::uint32_t>(size) + body_bytes));
+}
+
 } // namespace cafmq::remoting

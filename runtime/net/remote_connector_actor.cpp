@@ -59,20 +59,12 @@ struct line_state {
 
 using line_pointer = caf::stateful_actor<line_state, io::broker>*;
 
-void write(line_pointer self, std::vector<char> frames) {
+void write(line_pointer self, const frames_to_send& output) {
   auto& state = self->state;
-  if (!state.socket) {
-    append_bytes(state.waiting, frames);
-    return;
-  }
-  auto& buffer = self->wr_buf(*state.socket);
-  // A buffer that has grown stays, since the next one would grow again, into new pages.
-  if (buffer.empty() && frames.size() > line_read_bytes_min
-      && buffer.capacity() < 2 * frames.size())
-    buffer = std::move(frames);
-  else
-    append_bytes(buffer, frames);
-  self->flush(*state.socket);
+  auto& buffer = state.socket ? self->wr_buf(*state.socket) : state.waiting;
+  append_bytes(buffer, output.frames);
+  append_bytes(buffer, output.last_body.view());
+  if (state.socket) self->flush(*state.socket);
 }
 
 void read(line_pointer self, const std::vector<char>& received) {
@@ -94,7 +86,7 @@ void open(line_pointer self, const scribe_maker& make) {
   state.socket = scribe->hdl();
   self->add_scribe(std::move(scribe));
   self->configure_read(*state.socket, io::receive_policy::at_most(line_read_bytes_min));
-  write(self, std::exchange(state.waiting, {}));
+  write(self, {std::exchange(state.waiting, {})});
 }
 
 caf::behavior remote_line(line_pointer self, const scribe_maker& make,
@@ -106,7 +98,7 @@ caf::behavior remote_line(line_pointer self, const scribe_maker& make,
   self->send(self, open_line{});
   return {
     [=](open_line) { open(self, make); },
-    [=](frames_to_send& news) { write(self, std::move(news.frames)); },
+    [=](const frames_to_send& news) { write(self, news); },
     [=](const io::new_data_msg& news) { read(self, news.buf); },
     [=](const io::connection_closed_msg&) {
       self->quit(caf::exit_reason::remote_link_unreachable);

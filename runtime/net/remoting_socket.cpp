@@ -93,13 +93,16 @@ caf::expected<remoting_response> remoting_socket::ask(remote::call what,
   const auto until = std::chrono::steady_clock::now() + limit;
   std::optional<remoting_response> result;
   std::string_view rest; // of the frames that are being read
-  auto frame = calls_.ask(std::move(what), [&](const remoting::command& answer) {
-    result = {static_cast<remoting::response_code>(answer.code),
-              std::string{answer.remark},
-              {answer.fields.begin(), answer.fields.end()},
-              std::string{answer.body},
-              is_java_frame(rest, answer)};
-  });
+  auto frame = calls_
+                 .ask(std::move(what),
+                      [&](const remoting::command& answer) {
+                        result = {static_cast<remoting::response_code>(answer.code),
+                                  std::string{answer.remark},
+                                  {answer.fields.begin(), answer.fields.end()},
+                                  std::string{answer.body},
+                                  is_java_frame(rest, answer)};
+                      })
+                 .joined();
   if (std::vector<char> encrypted; tls_) {
     if (!tls_->send({frame.data(), frame.size()}, encrypted)) return closed();
     frame = std::move(encrypted);

@@ -75,7 +75,7 @@ caf::result<Reply> call(link_pointer self, const Request& request) {
       auto reply = remoting::native_reply_in<Reply>(response);
       reply ? promise.deliver(std::move(*reply)) : promise.deliver(std::move(reply.error()));
     });
-  self->send(state.line, remote::frames_to_send{std::move(frames)});
+  self->send(state.line, std::move(frames));
   return promise;
 }
 

@@ -68,7 +68,7 @@ void ask_apache(apache_pointer self, call what, const remote_calls::reader& then
     self->state.silent_since = self->clock().now();
     then(answer);
   });
-  self->send(state.line, frames_to_send{std::move(frame)});
+  self->send(state.line, std::move(frame));
 }
 
 void ask_apache_route(apache_pointer self, const topic_name& topic,

@@ -24,13 +24,12 @@ using remoting::request_code;
 using remoting::request_fields;
 
 void tell(remote_pointer self, call what) {
-  self->send(self->state.line, frames_to_send{self->state.calls->tell(std::move(what))});
+  self->send(self->state.line, self->state.calls->tell(std::move(what)));
 }
 
 void ask(remote_pointer self, call what, remote_calls::reader then) {
   self->state.connection.sent(what.body.size() + what.records.size());
-  self->send(self->state.line,
-             frames_to_send{self->state.calls->ask(std::move(what), std::move(then))});
+  self->send(self->state.line, self->state.calls->ask(std::move(what), std::move(then)));
 }
 
 namespace {
@@ -341,9 +340,8 @@ void connect(remote_pointer self, remote_broker_parts parts) {
     remove_member(self, down.source);
   });
   if (!parse_endpoint(state.parts->address).proxied.value.empty()) watch_proxy(self);
-  state.calls->log_in([self](std::vector<char> frame) {
-    self->send(self->state.line, frames_to_send{std::move(frame)});
-  });
+  state.calls->log_in(
+    [self](frames_to_send frame) { self->send(self->state.line, std::move(frame)); });
 }
 
 void take_broker_frames(remote_pointer self, const frames_received& frames) {

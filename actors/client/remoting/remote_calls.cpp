@@ -9,7 +9,7 @@
 
 namespace cafmq::remote {
 
-std::vector<char> remote_calls::frame_of(call what, std::int32_t flag) {
+frames_to_send remote_calls::frame_of(call what, std::int32_t flag) {
   if (!proxied_.value.empty())
     what.fields.emplace_back(remoting::only_broker_field, std::exchange(proxied_, {}).value);
   const auto body = what.records.empty() ? std::string_view{what.body} : what.records.view();
@@ -20,21 +20,22 @@ std::vector<char> remote_calls::frame_of(call what, std::int32_t flag) {
   }
   std::vector<char> frame;
   remoting::append_request(frame, remoting::header_format::binary, what.code, ++last_, flag,
-                           what.fields, body);
-  return frame;
+                           what.fields, what.body);
+  remoting::extend_frame(frame.data(), what.records.size());
+  return {std::move(frame), std::move(what.records)};
 }
 
-std::vector<char> remote_calls::ask(call what, reader then) {
+frames_to_send remote_calls::ask(call what, reader then) {
   auto frame = frame_of(std::move(what), 0);
   open_.emplace(last_, std::move(then));
   return frame;
 }
 
-std::vector<char> remote_calls::tell(call what) {
+frames_to_send remote_calls::tell(call what) {
   return frame_of(std::move(what), remoting::oneway_flag);
 }
 
-void remote_calls::log_in(const std::function<void(std::vector<char>)>& send) {
+void remote_calls::log_in(const std::function<void(frames_to_send)>& send) {
   if (!who_.may_log_in || who_.access_key.empty() || !proxied_.value.empty()) return;
   const auto step = [](std::string_view type, std::string body) {
     return call{remoting::request_code::native_request, remoting::native_fields(type),

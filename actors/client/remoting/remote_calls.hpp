@@ -38,20 +38,20 @@ public:
       : who_(std::move(who)), proxied_(std::move(proxied)) {}
 
   /// The frame of a request. `then` gets the answer.
-  std::vector<char> ask(call what, reader then);
+  frames_to_send ask(call what, reader then);
   /// Nobody waits for an answer.
-  std::vector<char> tell(call what);
+  frames_to_send tell(call what);
 
   /// Begins the login, where one is possible. `send` takes the frames of its steps, and must be
   /// valid as long as this object. Until the login has succeeded, requests are signed.
-  void log_in(const std::function<void(std::vector<char>)>& send);
+  void log_in(const std::function<void(frames_to_send)>& send);
   bool is_logged_in() const { return is_logged_in_; }
 
   /// Reads what has come. The server may ask, too: `serve` gets that. False: it cannot be read.
   bool take(const frames_received& news, const reader& serve);
 
 private:
-  std::vector<char> frame_of(call what, std::int32_t flag);
+  frames_to_send frame_of(call what, std::int32_t flag);
 
   credentials who_;
   broker_name proxied_; ///< until the first request has named it

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "messages/append_bytes.hpp"
+#include "messages/byte_block.hpp"
 #include "messages/handles/typed_handle.hpp"
 #include "messages/topic_route.hpp"
 
@@ -20,6 +22,12 @@ struct frames_received {
 };
 struct frames_to_send {
   std::vector<char> frames;
+  byte_block last_body{}; ///< completes the last frame; it is copied only into the socket's buffer
+
+  std::vector<char> joined() && {
+    append_bytes(frames, last_body.view());
+    return std::move(frames);
+  }
 };
 
 /// An open connection. It ends when the connection does, and with whoever gets the frames.

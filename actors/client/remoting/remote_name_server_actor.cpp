@@ -67,8 +67,7 @@ using server_inbox =
 using server_pointer = server_inbox::stateful_pointer<name_server_state>;
 
 void send_call(server_pointer self, call what, remote_calls::reader then) {
-  self->send(self->state.line,
-             frames_to_send{self->state.calls->ask(std::move(what), std::move(then))});
+  self->send(self->state.line, self->state.calls->ask(std::move(what), std::move(then)));
 }
 
 template <class Reply>

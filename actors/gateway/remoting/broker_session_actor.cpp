@@ -33,7 +33,7 @@ using remoting::request_fields;
 using remoting::response_code;
 
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
-            std::string_view body) {
+            std::string_view body, bool adds_properties) {
   auto& session = self->state;
   const auto& account = session.parts->place.memory;
   if (!body.empty() && account && account->is_evicted()) return; // its connection is being closed
@@ -44,12 +44,16 @@ void answer(session_pointer self, const answer_slip& to, const remoting::answer&
       output.charge = charge(output.frames.size());
     self->send(connection, std::move(output));
   };
+  const auto write = [&](session_output& out) {
+    return adds_properties ? out.deliver(to, what, body, session.parts->facts.cluster)
+                           : out.answer(to, what, body);
+  };
   if (to.via && to.via->id() != session.parts->client.id()) {
     session_output other;
-    other.answer(to, what, body);
+    write(other);
     return send_counted(caf::actor_cast<client_connection>(to.via), other.take());
   }
-  if (session.output.answer(to, what, body)) self->send(self, send_output{});
+  if (write(session.output)) self->send(self, send_output{});
   if (session.output.waiting_bytes() > gathered_bytes_max)
     send_counted(session.parts->client, session.output.take());
 }
@@ -69,9 +73,7 @@ void refuse(session_pointer self, const answer_slip& to, const caf::error& why) 
 
 void deliver(session_pointer self, const answer_slip& to, const remoting::answer& what,
              std::string_view records) {
-  if (to.is_for_cafmq) return answer(self, to, what, records);
-  std::string buffer;
-  answer(self, to, what, for_delivery(records, self->state.parts->facts.cluster, buffer));
+  answer(self, to, what, records, !to.is_for_cafmq);
 }
 
 countdown answer_after(session_pointer self, const answer_slip& to, std::size_t count) {
@@ -171,7 +173,7 @@ void take_recall(session_pointer self, const command& request, const request_con
   self->state.broker.request(
     to.who, std::move(*letter),
     [=](const message_recalled&) {
-      answer(self, to, {{}, {}, {{"msgId", key}, {region_property, std::string{region}}}});
+      answer(self, to, {{}, {}, {{"msgId", key}, {region_property, std::string{default_region}}}});
     },
     [=](const caf::error& why) {
       const auto code = cafmq::code_of(why);

@@ -202,7 +202,7 @@ inline bool may_be_push_consumer(const broker_session_state& session, const grou
 }
 
 void answer(session_pointer self, const answer_slip& to, const remoting::answer& what,
-            std::string_view body = {});
+            std::string_view body = {}, bool adds_properties = false);
 void refuse(session_pointer self, const answer_slip& to, const caf::error& why);
 
 /// A response whose body is stored records.

@@ -145,7 +145,7 @@ remoting::answer answer_of(const send_receipt& receipt, sent_messages sent,
   result.fields.emplace_back("queueId", std::to_string(std::max(queue.value, 0)));
   result.fields.emplace_back("queueOffset", std::to_string(receipt.first_offset.value));
   result.fields.emplace_back("transactionId", std::move(sent.unique_key));
-  result.fields.emplace_back(region_property, region);
+  result.fields.emplace_back(region_property, default_region);
   result.fields.emplace_back(trace_property, "true");
   if (!sent.recall_handle.empty())
     result.fields.emplace_back("recallHandle", std::move(sent.recall_handle));

@@ -445,7 +445,6 @@ void pass_check(session_pointer self, const check_transactions& check) {
   if (producer == session.producers.end()) return;
   const auto& user = renew(session, producer->second.user);
   bool is_due = false;
-  std::string buffer;
   auto rest = check.records.view();
   for (const auto half : check.halves) {
     const auto found =
@@ -465,7 +464,7 @@ void pass_check(session_pointer self, const check_transactions& check) {
       {"topic", std::string{message.topic}},
       {"bname", facts.broker}};
     is_due |= session.output.ask(request_code::check_transaction_state, fields,
-                                 for_delivery(record, facts.cluster, buffer));
+                                 for_delivery(record, facts.cluster));
   }
   if (is_due) self->send(self, send_output{});
 }

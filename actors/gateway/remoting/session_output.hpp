@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/gateway/broker_properties.hpp"
 #include "actors/gateway/remoting/client_link.hpp"
 #include "messages/remoting/command.hpp"
 
@@ -19,6 +20,18 @@ public:
     if (!to.is_oneway) remoting::append_answer(waiting_.frames, to, what, body);
     waiting_.settled_bytes += to.request_bytes;
     return !std::exchange(is_due_, true);
+  }
+  /// Likewise, for a client of RocketMQ. The body is stored records of a broker in `cluster`.
+  bool deliver(const remoting::answer_slip& to, const remoting::answer& what,
+               std::string_view records, std::string_view cluster) {
+    auto& frames = waiting_.frames;
+    const auto start = frames.size();
+    const bool is_first = answer(to, what);
+    const auto body = frames.size();
+    if (body == start || records.empty()) return is_first;
+    append_for_delivery(frames, records, cluster);
+    remoting::extend_frame(&frames[start], frames.size() - body);
+    return is_first;
   }
   /// Likewise.
   bool ask(remoting::request_code code, const remoting::command_fields& fields,

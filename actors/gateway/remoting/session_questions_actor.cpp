@@ -165,10 +165,9 @@ caf::result<client_reply> ask_client(session_pointer self, const client_question
   remoting::command_fields fields;
   for (const auto& [name, value] : question.fields)
     fields.emplace_back(name, value);
-  std::string buffer;
   const auto body = static_cast<request_code>(question.code) == request_code::consume_directly
-                      ? for_delivery(question.body, session.parts->facts.cluster, buffer)
-                      : std::string_view{question.body};
+                      ? for_delivery(question.body, session.parts->facts.cluster)
+                      : question.body;
   if (session.output.ask_back(static_cast<request_code>(question.code), fields, body))
     self->send(self, send_output{});
   const auto opaque = session.output.last_opaque();

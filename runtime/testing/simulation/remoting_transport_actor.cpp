@@ -111,7 +111,9 @@ caf::behavior client_line(caf::event_based_actor* self, const caf::actor& listen
   self->monitor(owner);
   self->send(listener, connection_opened{});
   return {
-    [=](frames_to_send& output) { self->send(listener, std::move(output)); },
+    [=](frames_to_send& output) {
+      self->send(listener, frames_to_send{std::move(output).joined()});
+    },
     [=](frames_received& input) { self->send(owner, std::move(input)); },
     [=](connection_closed) { disconnect(); },
   };
@@ -146,8 +148,8 @@ caf::behavior imitating_line(caf::event_based_actor* self, const caf::actor& lis
   self->monitor(owner);
   self->send(listener, connection_opened{});
   return {
-    [=](const frames_to_send& output) {
-      client->take_from_client(output.frames, self->clock().now());
+    [=](frames_to_send& output) {
+      client->take_from_client(std::move(output).joined(), self->clock().now());
       act();
     },
     [=](const frames_received& input) {

@@ -20,11 +20,12 @@ TEST_CASE("broker_properties: records get them on delivery, once, where they hav
        {complete, std::string{"k\x01unterminated"}, std::string{}, request, batched, full})
     encode_draft(bytes, {.topic = "orders", .body = "body", .properties = properties});
   const byte_block stored{bytes};
-  std::string buffer, unused;
-  const auto delivered = for_delivery(stored.view(), "East", buffer);
+  std::vector<char> buffer;
+  append_for_delivery(buffer, stored.view(), "East");
+  const std::string_view delivered{buffer.data(), buffer.size()};
   CHECK(delivered.size() == stored.size() + 3 * complete.size());
   CHECK(buffer.capacity() <= stored.size() + 6 * complete.size());
-  CHECK(for_delivery(delivered, "East", unused).data() == delivered.data());
+  CHECK(for_delivery(delivered, "East") == delivered);
 
   bytes.assign(delivered.begin(), delivered.end());
   std::vector<property_map> found;

@@ -16,7 +16,7 @@ TEST_CASE("remote_calls: an answer finds who asked, and requests are signed") {
   calls.ask({remoting::request_code::get_cluster_info},
             [&](const remoting::command& answer) { second = answer.body; });
   remoting::command_reader reader;
-  const auto sent = reader.read(frame);
+  const auto sent = reader.read(frame.frames);
   REQUIRE(sent);
   CHECK(remoting::is_signed_with(*sent, "secret"));
   CHECK_FALSE(sent->is_oneway());

@@ -45,7 +45,8 @@ struct stage : test::access_replicas {
 
   void log_in(const std::string& secret = "p") {
     calls.emplace(remote::credentials{"anna", secret, true});
-    calls->log_in([this](std::vector<char> frame) { unsent.push_back(std::move(frame)); });
+    calls->log_in(
+      [this](remote::frames_to_send frame) { unsent.push_back(std::move(frame).joined()); });
     carry();
   }
 
@@ -62,8 +63,10 @@ struct stage : test::access_replicas {
   caf::expected<send_receipt> send() {
     caf::expected<send_receipt> result = make_error(errc::request_timeout);
     unsent.push_back(
-      calls->ask(remote::call_of(batch, calls->is_logged_in()),
-                 [&](const remoting::command& answer) { result = remote::receipt_in(answer); }));
+      calls
+        ->ask(remote::call_of(batch, calls->is_logged_in()),
+              [&](const remoting::command& answer) { result = remote::receipt_in(answer); })
+        .joined());
     carry();
     return result;
   }
