@@ -1,8 +1,12 @@
 """`produce` sends waiting lines in batches, keeps their order, and names those that are not stored."""
 
 import collections
+import itertools
+import os
+import pty
 import re
 import subprocess
+import time
 
 from harness.commands import json_lines
 from harness.waiting import wait_for
@@ -97,3 +101,47 @@ def test_delayed_lines_are_sent_together_and_reported_in_order(cluster):
     recalled = cluster.ask("message recall --topic orders --key all")
     assert sorted(one["msgId"] for one in recalled if "msgId" in one) == sorted(scheduled)
     assert "no such message is scheduled" in cluster.run("message scheduled orders --all", code=3).stderr
+
+
+def test_it_gives_up_when_all_sends_fail(cluster):
+    cluster.standalone()
+    cluster.run("topic create orders --perm r")
+    (cluster.folder / "lines").write_text(numbers(100_000))
+    for words, text in (("--file lines", None), ("--file lines --mode sync", None), ("", numbers(10_000))):
+        errors = cluster.run(f"produce orders --set sendMsgTimeout=200 {words}", text=text, code=1).stderr
+        unsent = int(re.search(r"gave up, because sends keep failing; the first unsent line is (\d+)", errors)[1])
+        assert named_lines(errors, "were not stored") == set(range(1, unsent))
+
+
+def test_a_pipeline_that_has_worked_outlasts_an_outage(cluster):
+    cluster.standalone()
+    cluster.run("topic create orders")
+    results = cluster.folder / "results"
+    with results.open("w") as output:
+        producer = cluster.spawn(*cluster.command_line("produce orders --json --set sendMsgTimeout=200"), text=True,
+                                 stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE)
+
+    def send(number):
+        print(number, file=producer.stdin, flush=True)
+        wait_for(lambda: results.read_text().count("\n") == number, f"the result of line {number}")
+        return json_lines(results.read_text())[-1]["status"]
+
+    assert send(1) == "SEND_OK"
+    cluster.run("topic update orders --perm r --yes")
+    assert send(2) == "FAILED"
+    time.sleep(2.5)
+    assert send(3) == "FAILED"
+    cluster.run("topic update orders --perm rw")
+    lines = itertools.count(4)
+    wait_for(lambda: send(next(lines)) == "SEND_OK", "a stored line")
+    assert "gave up" not in producer.communicate(timeout=60)[1]
+
+
+def test_the_summary_replaces_the_progress_on_a_terminal(cluster):
+    cluster.standalone()
+    screen, terminal = pty.openpty()
+    assert cluster.spawn(*cluster.command_line("produce orders --count 100 --rate 100"), stdout=terminal, stderr=terminal).wait(30) == 0
+    shown = os.read(screen, 65536).decode()
+    os.close(screen)
+    os.close(terminal)
+    assert re.search(r"sent \d+ of 100 [^\r]*\r\x1b\[Kstored 100,", shown)

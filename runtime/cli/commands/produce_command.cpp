@@ -5,6 +5,7 @@
 #include <future>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "actors/rules/advised_command.hpp"
 #include "messages/deduplication.hpp"
@@ -98,12 +99,15 @@ public:
                          [ended](batch_result sent) { ended->set_value(std::move(sent)); });
     meanwhile();
     const auto sent = ended->get_future().get();
+    if (!sent && sent.code() == errc::system_busy && !std::exchange(has_waited_, true))
+      say("sending smaller batches: " + sent.message());
     if (!sent && sent.code() != errc::outcome_unknown) return waiting.put_back(std::move(batch));
     take(sent, batch.lines);
     return sent ? waiting.acknowledged() : waiting.failed();
   }
 
   std::int64_t oneway() const { return oneway_; }
+  const send_receipts& outcome() const { return outcome_; }
 
 private:
   using batch_result = result<std::vector<send_result>>;
@@ -155,6 +159,7 @@ private:
   const produce_options& options_;
   send_receipts& outcome_;
   std::int64_t oneway_ = 0;
+  bool has_waited_ = false; ///< for a busy broker or a full topic
 };
 
 /// Holds sends back so that they come at the rate, counted from the start: a late one does not make
@@ -281,11 +286,13 @@ void check_combination(const produce_options& options, bool delay) {
 /// Passes the input to the sender, at the rate. Both ways return the number of messages.
 class input_loop {
 public:
-  input_loop(const produce_options& options, message_source& source, sender& out, stop_signal& stop)
-      : options_(options), source_(source), out_(out), stop_(stop) {}
+  input_loop(const produce_options& options, message_source& source, sender& out, stop_signal& stop,
+             std::chrono::milliseconds send_timeout)
+      : options_(options), source_(source), out_(out), stop_(stop), outage_max_(10 * send_timeout) {
+  }
 
   std::int64_t send_each() {
-    for (bool has_more = true; has_more && !stop_.requested();) {
+    for (bool has_more = true; has_more && goes_on();) {
       line_batch batch;
       while (std::ssize(batch.lines) < options_.batch && !stop_.requested()) {
         auto next = await_next();
@@ -309,7 +316,7 @@ public:
         else
           break;
     };
-    while (!stop_.requested()) {
+    while (goes_on()) {
       if (waiting.empty()) {
         auto next = await_next();
         if (!next) break;
@@ -324,8 +331,18 @@ public:
   }
 
   std::int64_t first_unsent_line() const { return first_unsent_line_; }
+  bool has_given_up() const { return has_given_up_; }
 
 private:
+  /// Each line could take a whole timeout to fail. But the end of a pipeline that has worked would
+  /// lose its later lines, and a load with a rate is meant to outlast faults.
+  bool goes_on() {
+    const auto& outcome = out_.outcome();
+    has_given_up_ = outcome.outage() >= outage_max_ && options_.rate <= 0
+                    && (source_.can_be_read_again() || !outcome.has_acknowledged());
+    return !has_given_up_ && !stop_.requested();
+  }
+
   std::optional<message> await_next() {
     auto next = rate_.read(source_);
     if (!next) return next;
@@ -343,12 +360,13 @@ private:
   }
 
   void note_progress(std::int64_t sent) {
-    progress_.update(sent);
+    progress_.update(std::max<std::int64_t>(sent - out_.outcome().failures(), 0));
     rate_.check(sent, behind_for_long);
   }
 
   std::int64_t finish(std::int64_t first_unsent_line) {
     first_unsent_line_ = first_unsent_line;
+    progress_.wipe();
     rate_.check(taken_, behind_at_end);
     return taken_;
   }
@@ -357,6 +375,8 @@ private:
   message_source& source_;
   sender& out_;
   stop_signal& stop_;
+  const std::chrono::milliseconds outage_max_;
+  bool has_given_up_ = false;
   const std::optional<std::pair<std::string_view, std::string>> delay_ = delay_of(options_);
   progress_line progress_{"sent", source_.total()};
   pace rate_{options_};
@@ -396,7 +416,7 @@ exit_code produce(produce_options options) {
     to.answer_checks([&](const received_message&) { return transaction_of(options); });
   sender out{to, options, outcome};
   const auto started = steady_clock::now();
-  input_loop loop{options, source, out, stop};
+  input_loop loop{options, source, out, stop, config.send_msg_timeout};
   const auto taken = options.mode == "batched" ? loop.send_waiting_lines() : loop.send_each();
   to.flush();
   to.close();
@@ -405,17 +425,20 @@ exit_code produce(produce_options options) {
     warn_unless_deduplicated(shared, options.source.topic);
   if (source.skipped() > 0)
     std::fprintf(stderr,
-                 "cafmq: %s empty lines were skipped, because a message needs a body; "
+                 "cafmq: %s empty %s skipped, because a message needs a body; "
                  "--keep-line-ends sends them as newlines\n",
-                 grouped(source.skipped()).c_str());
+                 grouped(source.skipped()).c_str(),
+                 source.skipped() == 1 ? "line was" : "lines were");
   if (!options.json)
     print(options.mode == "oneway"
             ? "sent " + grouped(out.oneway()) + " without waiting for results\n"
             : outcome.summary(seconds.count()));
   outcome.say_missing_lines();
-  if (stop.requested())
+  if (stop.requested() || loop.has_given_up())
     throw command_failed(exit_code::failed,
-                         "stopped before all messages were sent; the first unsent line is "
+                         std::string{loop.has_given_up() ? "gave up, because sends keep failing"
+                                                         : "stopped before all messages were sent"}
+                           + "; the first unsent line is "
                            + std::to_string(loop.first_unsent_line()));
   return outcome.failures() == 0 ? exit_code::ok : exit_code::failed;
 }

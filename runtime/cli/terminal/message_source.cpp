@@ -7,12 +7,15 @@
 #include <filesystem>
 #include <poll.h>
 #include <stdexcept>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 
 namespace cafmq {
 
 namespace {
+
+constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
 
 /// NAME=VALUE. Throws std::invalid_argument.
 std::pair<std::string, std::string> split_pair(const std::string& text, const char* option) {
@@ -116,7 +119,7 @@ std::optional<std::string> message_source::next_line(bool waits) {
     searched_ = has_newline ? newline + 1 : buffer_.size();
     if (!has_newline) {
       if (const auto bytes = static_cast<std::int64_t>(searched_ - taken_);
-          dropped_ + bytes > options_.body_bytes_max) {
+          dropped_ + bytes > options_.body_bytes_max + std::ssize(byte_order_mark) + 1) {
         dropped_ += bytes;
         taken_ = searched_;
         if (!waits || (oversized_.is_stopped && oversized_.is_stopped())) return std::nullopt;
@@ -126,13 +129,14 @@ std::optional<std::string> message_source::next_line(bool waits) {
       if (error_ != 0 || (taken_ == buffer_.size() && dropped_ == 0)) break;
     }
     ++lines_;
-    const auto end = has_newline && !options_.keep_line_ends ? newline : searched_;
-    const auto begin = std::exchange(taken_, searched_);
-    const auto bytes = std::exchange(dropped_, 0) + static_cast<std::int64_t>(end - begin);
+    auto body = std::string_view{buffer_}.substr(taken_, searched_ - taken_);
+    taken_ = searched_;
+    if (!options_.keep_line_ends) body = text_of(body);
+    const auto bytes = std::exchange(dropped_, 0) + std::ssize(body);
     if (bytes == 0) {
       ++skipped_;
     } else if (bytes <= options_.body_bytes_max) {
-      return buffer_.substr(begin, end - begin);
+      return std::string{body};
     } else {
       ++made_; // the deduplication keys of later lines must not depend on the limit
       if (oversized_.report) oversized_.report(lines_, bytes);
@@ -142,6 +146,24 @@ std::optional<std::string> message_source::next_line(bool waits) {
     throw std::runtime_error(input_name() + " cannot be read after line " + std::to_string(lines_)
                              + ": " + std::strerror(error_));
   return std::nullopt;
+}
+
+std::string_view message_source::text_of(std::string_view line) const {
+  if (lines_ == 1 && dropped_ == 0) {
+    if (line.starts_with("\xFF\xFE") || line.starts_with("\xFE\xFF"))
+      throw std::runtime_error(input_name()
+                               + " begins as UTF-16 does; nothing was sent. Save it as UTF-8, or "
+                                 "send its bytes with --whole or --keep-line-ends");
+    if (line.starts_with(byte_order_mark)) line.remove_prefix(byte_order_mark.size());
+  }
+  if (line.ends_with('\n')) line.remove_suffix(line.ends_with("\r\n") ? 2 : 1);
+  return line;
+}
+
+bool message_source::can_be_read_again() const {
+  struct stat status {};
+  return generated_
+         || (::fstat(descriptor_of(file_.get()), &status) == 0 && S_ISREG(status.st_mode));
 }
 
 message message_source::make(std::string body) {

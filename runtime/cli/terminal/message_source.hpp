@@ -59,6 +59,8 @@ public:
   }
   /// Lines that were empty and are no messages, because a message needs a body.
   std::int64_t skipped() const { return skipped_; }
+  /// False for a pipe or a terminal.
+  bool can_be_read_again() const;
 
 private:
   std::optional<message> read(bool waits);
@@ -67,6 +69,8 @@ private:
   std::string input_name() const;
   void read_whole();
   std::optional<std::string> next_line(bool waits);
+  /// Without its end and a byte order mark.
+  std::string_view text_of(std::string_view line) const;
   bool is_complete() const { return options_.count > 0 && made_ == options_.count; }
   message make(std::string body);
   std::string tag_of(std::string_view body) const;

@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <unistd.h>
+#include <utility>
 
 #include "runtime/format/table.hpp"
 
@@ -17,8 +18,8 @@ progress_line::progress_line(std::string what, std::int64_t total)
     : what_(std::move(what)), total_(total), shown_(::isatty(STDERR_FILENO) == 1),
       started_(std::chrono::steady_clock::now()), next_(started_ + redraw_interval) {}
 
-progress_line::~progress_line() {
-  if (written_) std::fputs("\r\033[K", stderr);
+void progress_line::wipe() {
+  if (std::exchange(written_, false)) std::fputs("\r\033[K", stderr);
 }
 
 void progress_line::update(std::int64_t done) {

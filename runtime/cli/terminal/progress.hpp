@@ -13,11 +13,11 @@ public:
   /// `total` 0: the end is not known.
   progress_line(std::string what, std::int64_t total);
   progress_line(const progress_line&) = delete;
-  /// Wipes the line.
-  ~progress_line();
+  ~progress_line() { wipe(); }
 
   /// `done` so far; cheap enough to call for each message.
   void update(std::int64_t done);
+  void wipe();
 
 private:
   std::string what_;

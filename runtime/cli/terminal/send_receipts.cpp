@@ -32,6 +32,7 @@ void send_receipts::ended(const transaction_result& result) {
   {
     const std::lock_guard lock{mutex_};
     ++transactions_[how];
+    outage_begin_.reset();
     if (result.is_repeat) ++repeated_transactions_;
     if (result.state != result.local_state && undecided_++ == 0)
       say("the broker has not confirmed the decision about transaction " + result.msg_id);
@@ -51,6 +52,10 @@ void send_receipts::failed(const failure& why, std::span<const std::int64_t> lin
   const auto messages = std::ssize(lines);
   const bool may_be_stored = why.code == errc::outcome_unknown;
   const std::lock_guard lock{mutex_};
+  if (why.code != errc::message_illegal) {
+    last_failure_ = std::chrono::steady_clock::now();
+    outage_begin_ = outage_begin_.value_or(last_failure_);
+  }
   (may_be_stored ? unknown_ : failed_) += messages;
   (may_be_stored ? unknown_lines_ : failed_lines_).add(lines.front(), lines.back());
   if (as_json_)
@@ -70,6 +75,16 @@ void send_receipts::failed(const failure& why, std::span<const std::int64_t> lin
 std::int64_t send_receipts::failures() const {
   const std::lock_guard lock{mutex_};
   return failed_ + unknown_ + undecided_;
+}
+
+bool send_receipts::has_acknowledged() const {
+  const std::lock_guard lock{mutex_};
+  return stored_ + repeats_ > 0 || transactions_ != decltype(transactions_){};
+}
+
+std::chrono::steady_clock::duration send_receipts::outage() const {
+  const std::lock_guard lock{mutex_};
+  return last_failure_ - outage_begin_.value_or(last_failure_);
 }
 
 void send_receipts::say_missing_lines() const {
@@ -108,6 +123,7 @@ std::string send_receipts::summary(double seconds) const {
 
 void send_receipts::count(const send_result& result) {
   const std::lock_guard lock{mutex_};
+  outage_begin_.reset();
   const auto& queue = result.queue();
   if (result.is_repeat()) {
     if (repeats_++ == 0)

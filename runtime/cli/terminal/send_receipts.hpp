@@ -1,9 +1,11 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -26,6 +28,9 @@ public:
   void failed(const failure& why, std::span<const std::int64_t> lines);
 
   std::int64_t failures() const;
+  bool has_acknowledged() const;
+  /// For how long all sends have failed, except for faults of their own messages.
+  std::chrono::steady_clock::duration outage() const;
   /// Names the lines that were not acknowledged.
   void say_missing_lines() const;
   std::string summary(double seconds) const;
@@ -51,6 +56,8 @@ private:
   std::int64_t undecided_ = 0;                 ///< transactions that have not ended as they should
   std::array<std::int64_t, 3> transactions_{}; ///< open, committed, rolled back
   std::map<message_queue, offset_span> queues_;
+  std::optional<std::chrono::steady_clock::time_point> outage_begin_;
+  std::chrono::steady_clock::time_point last_failure_;
   line_ranges failed_lines_, unknown_lines_;
   std::set<errc> told_;
   line_printer printer_;

@@ -88,10 +88,26 @@ TEST_CASE("message_source: an endless line ends when the user stops the command"
   CHECK(asked == 3);
 }
 
+TEST_CASE(
+  "message_source: a file from Windows gives the same messages, or says that it is UTF-16") {
+  test::temporary_directory directory;
+  message_source source{
+    {.topic = "t",
+     .file = file_with(directory, "\xEF\xBB\xBFone\r\n\r\nt\rw\r\n\xEF\xBB\xBF"),
+     .body_bytes_max = 3}};
+  std::vector<std::string> bodies;
+  for (const auto& each : all(source))
+    bodies.push_back(each.body);
+  CHECK(bodies == std::vector<std::string>{"one", "t\rw", "\xEF\xBB\xBF"});
+  CHECK(source.skipped() == 1);
+  message_source wide{{.topic = "t", .file = file_with(directory, {"\xFF\xFEx\0\n\0", 6})}};
+  CHECK_THROWS_WITH(wide.next(), doctest::Contains("UTF-16"));
+}
+
 TEST_CASE("message_source: with their ends, lines make up the file again") {
   test::temporary_directory directory;
-  const std::vector<std::string> texts{"one\n\n\r\ntwo", "one\n", "\n", "",
-                                       std::string{"\0\xff\n", 3}};
+  const std::vector<std::string> texts{
+    "one\n\n\r\ntwo", "\xEF\xBB\xBFone\n", "\xFF\xFE\n", "\n", "", std::string{"\0\xff\n", 3}};
   for (const auto& text : texts) {
     message_source source{
       {.topic = "t", .file = file_with(directory, text), .keep_line_ends = true}};
