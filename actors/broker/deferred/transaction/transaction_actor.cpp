@@ -144,14 +144,16 @@ void judge_inherited(pointer self, const std::shared_ptr<decisions>& all, std::s
 
 /// Whether `origin` can be the position of the batch that brought `half`, or of a copy of it. After
 /// a loss the log continues with the record of the cut, which shifts the positions of new records.
-bool has_origin(const transaction_parts& parts, const record_view& half, log_position origin) {
+bool has_origin(const transaction_parts& parts, decisions& all, const record_view& half,
+                log_position origin) {
   if (origin.value <= 0 || origin == half.position) return true;
   if (origin > half.position) return false;
   const auto first = facts_of(half).first;
-  const auto there = parts.end_before(origin);
+  const auto [known, is_new] = all.origins.try_emplace(origin);
+  if (is_new) known->second = {parts.end_before(origin), parts.end_before(origin + 1)};
   if (first < parts.end_before({0})) return true; // its segment has expired
-  return parts.end_before(origin + 1) > there
-         && (there >= parts.former_end || first < parts.former_end);
+  const auto [there, behind] = known->second;
+  return behind > there && (there >= parts.former_end || first < parts.former_end);
 }
 
 /// The half message of a decision is read: does it fit?
@@ -163,7 +165,7 @@ void judge(pointer self, const std::shared_ptr<decisions>& all, const record_vie
   const auto facts = facts_of(half);
   const auto& is_permitted = all->request.is_permitted;
   if (facts.unique_key != wanted.unique_key || facts.group != all->request.producer_group.value
-      || !has_origin(state.parts, half, origin_of(all->request.decisions, index))
+      || !has_origin(state.parts, *all, half, origin_of(all->request.decisions, index))
       || (is_permitted && !is_permitted({own_topic_of(half.properties)}))) {
     state.table.release(half.offset);
     all->answer.ends[index] = transaction_end::gone;

@@ -53,6 +53,8 @@ struct decisions {
   std::size_t lookups = 0; ///< under way: of the half messages, and of earlier outcomes
 
   explicit decisions(std::size_t bytes_max) : committed(bytes_max) {}
+  /// The halves at each origin. Many decisions name one batch, and a search may read the disk.
+  std::map<log_position, std::pair<queue_offset, queue_offset>> origins;
 };
 
 /// Counts the ends that this actor has put into notes. One note is under way at a time.
