@@ -77,7 +77,6 @@ ONE_KEY = {"KEYS": "order"}
 ONE_TERM = "price > 10"
 FIVE_TERMS = "price > 10 AND price < 100 AND region IN ('eu', 'ch') AND kind = 'book' AND TAGS IS NOT NULL"
 JSON = "the client writes an object with all fields for each message"
-TABLE = "the client aligns a row of up to eight cells for each message, with a local time"
 TRANSACTION = "the half message and the decision are two requests in turn; a command has one in flight, so that its lines keep their order"
 POP = "the broker tracks each message until its acknowledgement, and a consumer pops only what it can process at once"
 REDELIVERY = "each message is a request of its own, and the broker searches the key index for an earlier redelivery"
@@ -150,13 +149,13 @@ OPERATIONS = (
     _consume("pop-fifo", "pop", MESSAGE_GROUPS, topic="--type fifo"),
     _consume("pop-priority", "pop", PRIORITIES, topic="--type priority"),
     _consume("pop-lite", "lite", LITE_TOPICS, topic="--type lite", setup="group set {group} --lite-parent {topic}"),
-    _command("find-by-time", "message find {topic} --begin 0 --all", Stock.MESSAGES, reason=TABLE),
+    _command("find-by-time", "message find {topic} --begin 0 --all", Stock.MESSAGES),
     _command("find-by-key", "message find {topic} --key order --all", Stock.MESSAGES, properties=ONE_KEY,
              reason="the key index leads from the newest message to the oldest, so it is read twice"),
     _command("find-json", "message find {topic} --begin 0 --all --json", Stock.MESSAGES, reason=JSON),
     _command("redeliver", "message redeliver {topic} --group {group} --tags paid", Stock.MESSAGES, Effect.REDELIVERED, reason=REDELIVERY),
     _command("list-scheduled", "message scheduled {topic} --all", Stock.MESSAGES, properties=HOUR,
-             reason=TABLE + "; the broker reads each timer's topic and time, and looks for its recall"),
+             reason="the broker reads each timer's topic and time, and looks for its recall"),
     _command("recall-by-key", "message recall --topic {topic} --key order", Stock.MESSAGES, Effect.UNSCHEDULED, properties=HOUR | ONE_KEY,
              reason=RECALL),
     _command("list-transactions", "transaction list --all", Stock.OPEN_TRANSACTIONS,

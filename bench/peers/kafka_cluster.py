@@ -18,6 +18,7 @@ from peers.replicated_peer import REPLICAS, START_SECONDS, USER, ReplicatedPeer,
 VERSION = "4.4.0"
 JVM = ("-Xms512m", "-Xmx512m", *warmth.JVM_OPTIONS)
 WARM_UP_RUNS_MAX = 8  # each writes up to 1 GB
+SMALL_RUNS_MAX = 24  # they come first, since they write a third of that
 PROGRAM = pathlib.Path(__file__).with_name("KafkaLoad.java")
 SECURITY = {
     "listener.security.protocol.map": "CLIENT:SASL_SSL,NODE:SSL,CONTROLLER:SSL", "inter.broker.listener.name": "NODE",
@@ -39,17 +40,24 @@ class KafkaCluster(ReplicatedPeer):
         compiled_java(PROGRAM, self._jars)
 
     def warm_up(self, workload: str, quick: bool) -> None:
+        if not quick and len(self._warm) == 1:
+            self._repeat_until_warm("small", quick, SMALL_RUNS_MAX)
+        if (share := self._repeat_until_warm(workload, quick, 1 if quick else WARM_UP_RUNS_MAX)) > warmth.COMPILER_SHARE_MAX:
+            self.cold[workload] = share
+
+    def _repeat_until_warm(self, workload: str, quick: bool, runs_max: int) -> float:
+        """Returns the JIT compilers' share of the last run."""
         processes = [self._client, *self.servers]
         pids = [one.pid for one in processes]
-        for _ in range(1 if quick else WARM_UP_RUNS_MAX):
+        for _ in range(runs_max):
             compiling, cpu = warmth.compiler_seconds(pids), cpu_of(processes)
             with warmth.prioritized_compilers(pids):
                 super().warm_up(workload, quick)
             share = (warmth.compiler_seconds(pids) - compiling) / (cpu_of(processes) - cpu)
             print(f"        warming up: JIT compilers {share:.0%}", file=sys.stderr, flush=True)
             if share <= warmth.COMPILER_SHARE_MAX:
-                return
-        self.cold[workload] = share
+                break
+        return share
 
     def launch(self) -> None:
         directory = self.folder
