@@ -8,6 +8,7 @@ import re
 import subprocess
 import time
 
+import pytest
 from harness.commands import json_lines
 from harness.waiting import wait_for
 
@@ -111,6 +112,23 @@ def test_it_gives_up_when_all_sends_fail(cluster):
         errors = cluster.run(f"produce orders --set sendMsgTimeout=200 {words}", text=text, code=1).stderr
         unsent = int(re.search(r"gave up, because sends keep failing; the first unsent line is (\d+)", errors)[1])
         assert named_lines(errors, "were not stored") == set(range(1, unsent))
+
+
+@pytest.mark.parametrize("mode", ["batched", "sync"])
+def test_it_does_not_give_up_after_the_last_line(cluster, mode):
+    cluster.standalone()
+    cluster.run("topic create orders --perm r")
+    results = cluster.folder / "results"
+    with results.open("w") as output:
+        producer = cluster.spawn(*cluster.command_line(f"produce orders --json --mode {mode} --set sendMsgTimeout=200"), text=True,
+                                 stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE)
+    print(1, file=producer.stdin, flush=True)
+    wait_for(lambda: "FAILED" in results.read_text(), "the result of line 1")
+    time.sleep(2.5)
+    errors = producer.communicate("2\n", timeout=60)[1]
+    assert producer.returncode == 1
+    assert named_lines(errors, "were not stored") == {1, 2}
+    assert "gave up" not in errors
 
 
 def test_a_pipeline_that_has_worked_outlasts_an_outage(cluster):

@@ -292,7 +292,7 @@ public:
   }
 
   std::int64_t send_each() {
-    for (bool has_more = true; has_more && goes_on();) {
+    for (bool has_more = true; has_more && !stop_.requested();) {
       line_batch batch;
       while (std::ssize(batch.lines) < options_.batch && !stop_.requested()) {
         auto next = await_next();
@@ -301,6 +301,10 @@ public:
         batch.lines.push_back(source_.line());
       }
       if (batch.lines.empty()) break;
+      if (gives_up()) {
+        taken_ -= std::ssize(batch.lines);
+        return finish(batch.lines.front());
+      }
       out_.send(std::move(batch));
       note_progress(taken_);
     }
@@ -316,12 +320,13 @@ public:
         else
           break;
     };
-    while (goes_on()) {
+    while (!stop_.requested()) {
       if (waiting.empty()) {
         auto next = await_next();
         if (!next) break;
         waiting.add(std::move(*next), source_.line());
       }
+      if (gives_up()) break;
       gather();
       out_.send_next(waiting, gather);
       note_progress(taken_ - waiting.size());
@@ -336,11 +341,11 @@ public:
 private:
   /// Each line could take a whole timeout to fail. But the end of a pipeline that has worked would
   /// lose its later lines, and a load with a rate is meant to outlast faults.
-  bool goes_on() {
+  bool gives_up() {
     const auto& outcome = out_.outcome();
     has_given_up_ = outcome.outage() >= outage_max_ && options_.rate <= 0
                     && (source_.can_be_read_again() || !outcome.has_acknowledged());
-    return !has_given_up_ && !stop_.requested();
+    return has_given_up_;
   }
 
   std::optional<message> await_next() {
