@@ -285,7 +285,7 @@ private:
       return inside;
     }
     if (token.is == token_type::name) {
-      // A group would pass all messages, although Apache's clients show them with that property.
+      // CLUSTER is added at delivery, so such a filter would match nothing and skip every message.
       if (token.text == "CLUSTER")
         refuse(token.position, "brokers do not store CLUSTER; filter by a property of your own");
       node.is = node_type::property;
