@@ -27,9 +27,10 @@ class Comparison:
             for round_number in range(self._rounds):
                 # Neighbours in time: what disturbs the machine disturbs both sides.
                 self._measure(OURS, case.ours, round_number)
+                # The peer warms up last: paused for minutes, Apache loses its routes.
+                self._measure(DEFAULT, case.ours, round_number)
                 if case.peer is not None:
                     self._measure(case.peer_key, case.peer, round_number)
-                self._measure(DEFAULT, case.ours, round_number)
         return self.rows(wanted)
 
     def rounds_of(self, key):

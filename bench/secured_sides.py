@@ -49,6 +49,12 @@ PROXY_SETTINGS = {
     "innerClientAuthenticationCredentials": BROKER_SETTINGS["innerClientAuthenticationCredentials"]}
 
 
+def problem_of(used: dict[str, float]) -> str | None:
+    if used["consumed"] and used["failed"] <= used["sent"] / 20:
+        return None
+    return f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed"
+
+
 class JavaSide(Side):
     """One JVM sends and consumes. Its senders wait between the rounds."""
 
@@ -105,17 +111,24 @@ class JavaSide(Side):
                              "the Java client", seconds + START_SECONDS, 0.2)
         return self._totals[-1]
 
+    def _await_recovery(self) -> None:
+        """After a pause, Apache's servers and clients may have to connect and register again."""
+        deadline = time.monotonic() + START_SECONDS
+        while problem := problem_of(self.used_in(self.resume_seconds)):
+            if time.monotonic() > deadline:
+                raise BenchError(f"the load has not recovered from its pause: {problem}")
+
     def run(self, workload: str, quick: bool) -> Figure:
         paused = self.folder / f"{TOPIC}-{workload}.paused"
         paused.unlink(missing_ok=True)
-        self._totals_after(self.resume_seconds)
+        self._await_recovery()
         first = len(self._totals)
         used = self.used_in(rocketmq.WINDOW_SECONDS)
         latencies = {f"{key}Ms": statistics.median(one[key] for one in self._totals[first:]) / 1e3 for key in ("p50", "p99")}
         paused.touch()
         self._totals_after(1)
-        if not used["consumed"] or used["failed"] > used["sent"] / 20:
-            raise BenchError(f"{used['sent']:.0f} messages were sent, {used['consumed']:.0f} consumed, and {used['failed']:.0f} failed")
+        if problem := problem_of(used):
+            raise BenchError(problem)
         messages = used["messages"]
         return {"unit": "msg/s", "value": messages / used["seconds"], "cpuMicros": used["cpu"] * 1e6 / messages, **latencies,
                 "anonBytes": sum(memory_bytes(one.pid)["anon"] for one in self.servers)}
