@@ -44,7 +44,7 @@ std::vector<group_name> groups_behind_in(const cluster_questions& cluster,
     const auto topic = retry_topic_of(one.group);
     const auto lag = std::ranges::find(one.topics, topic, &topic_lag::topic);
     if (one.consumers && (lag == one.topics.end() || lag->messages > 0)
-        && std::ranges::contains(retry_topics, topic, &topic_summary::topic))
+        && std::ranges::count(retry_topics, topic, &topic_summary::topic) > 0)
       behind.push_back(one.group);
   }
   return behind;

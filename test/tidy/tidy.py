@@ -43,6 +43,12 @@ NOT_CODE = re.compile(r"""//[^\n]*|R"(\w*)\(.*?\)\1"|'\\?.'|"(?:[^"\\\n]|\\.)*" 
 # A search in an error's text, or its comparison with a literal. Text that was copied to another name first is not found.
 TEXT_MATCH = re.compile(r'(\bsentence(\((?:[^()]|\([^()]*\))*\))?|\bwhat\(\)|\b(problem|refusal|obstacle))'
                         r"""(\s*\.(r?find|starts_with|ends_with|contains)\((?!')| [!=]= "[^"])""")
+# The parts of the standard library that GCC 16 has, and GCC 12 lacks.
+TOO_NEW = re.compile(r"\branges::(contains|contains_subrange|to|fold_\w+|find_last\w*|starts_with|ends_with|iota|shift_\w+)\b|"
+                     r"\bviews::(zip\w*|enumerate|chunk\w*|slide|stride|adjacent\w*|pairwise\w*|join_with|"
+                     r"cartesian_product|repeat|as_\w+)\b|"
+                     r"\bstd::(print|println|v?format|format_to|flat_\w+|generator|mdspan|from_range|bind_back|forward_like)\b|"
+                     r"\.(append|prepend|assign|insert|push)_range\(")
 
 SEVERITIES = ["debug", "info", "warn", "error"]
 EVENT_SECTIONS = {"Errors": "error", "Warnings": "warn", "Information": "info", "Details": "debug"}
@@ -123,6 +129,8 @@ def faults_of(path):
         yield f"{path}: knows one protocol, but serves all: move that part into the protocol's folder"
     for match in TEXT_MATCH.finditer(code) if layer in LAYERS else ():
         yield f"{path}: '{match.group()}' recognizes an error by its text: use code_of, reason_of or a field"
+    for match in TOO_NEW.finditer(code) if layer in LAYERS else ():
+        yield f"{path}: '{match.group()}' is not in GCC 12, which builds the packages: use its equivalent in C++20"
     if re.fullmatch(r"(actors|runtime)/[^/]+", path):
         yield f"{path}: belongs to no subsystem: move it into a folder"
     if layer == "actors" and path not in PURE_EXCEPTIONS and not re.search(r"_actor\.(hpp|cpp)$", path):

@@ -26,7 +26,7 @@ broker_handle slave_in(const topic_view& view, const broker_name& broker, std::i
 }
 
 bool is_watched_for_links(const consumer_machine& machine, const topic_name& topic) {
-  return topic == topic_of_all_brokers() && !std::ranges::contains(machine.topics(), topic);
+  return topic == topic_of_all_brokers() && std::ranges::count(machine.topics(), topic) == 0;
 }
 
 } // namespace
@@ -64,7 +64,7 @@ void consumer_state::show(const topic_view& view) {
   const bool is_for_links = is_watched_for_links(*machine, view.topic);
   if (!is_for_links && !machine->is_retry_topic(view.topic)) {
     outages->show(view, now());
-    if (is_absent(view) && std::ranges::contains(machine->topics(), view.topic))
+    if (is_absent(view) && std::ranges::count(machine->topics(), view.topic) > 0)
       watch(topic_of_all_brokers());
   }
   for (const auto& [broker, handle] : view.readers) {
