@@ -78,25 +78,29 @@ private:
     if (tls) return tls->read_some(result, socket, to, size);
     if (begin_ == end_) {
       if (std::exchange(is_drained_, false)) return rw_state::success;
-      if (size >= ahead_bytes || is_direct) {
-        const auto state = tcp::read_some(result, socket, to, size);
-        is_drained_ = state == rw_state::success && result < size;
-        return state;
-      }
+      if (size >= ahead_bytes || is_direct) return read_clear_text(result, socket, to, size);
       if (!bytes_) bytes_.reset(new char[ahead_bytes]);
       std::size_t read = 0;
-      if (const auto state = tcp::read_some(read, socket, bytes_.get(), ahead_bytes);
+      if (const auto state = read_clear_text(read, socket, bytes_.get(), ahead_bytes);
           state != rw_state::success || read == 0)
         return state;
-      if (refusal && is_refusal({bytes_.get(), read})) return rw_state::failure;
       begin_ = 0;
       end_ = read;
-      is_drained_ = read < ahead_bytes;
     }
     result = std::min(size, end_ - begin_);
     std::memcpy(to, bytes_.get() + begin_, result);
     begin_ += result;
     return rw_state::success;
+  }
+
+  rw_state read_clear_text(std::size_t& result, int socket, void* to, std::size_t size) {
+    const auto state = tcp::read_some(result, socket, to, size);
+    is_drained_ = state == rw_state::success && result < size;
+    if (state != rw_state::success || result == 0 || !refusal
+        || !is_refusal({static_cast<const char*>(to), result}))
+      return state;
+    result = 0;
+    return rw_state::failure;
   }
 
   bool is_refusal(std::string_view first) {
