@@ -147,7 +147,8 @@ def bold(text: str) -> str:
 
 
 def italic(text: str) -> str:
-    return f"\\fI{plain(text)}\\fR"
+    """A list of choices can be longer than a line, so it may break after each."""
+    return "\\fI" + plain(text).replace("|", "|\\:") + "\\fR"
 
 
 def example(lines: list[str]) -> list[str]:
