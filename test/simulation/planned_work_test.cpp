@@ -186,41 +186,83 @@ TEST_CASE("switchover: an unlock that is confirmed at any moment holds at the ne
     }
 }
 
+namespace {
+
+std::int32_t begin_pop(replicated_cluster& cluster, const connection& at) {
+  return cluster.ask(at, request_code::pop_message,
+                     {{"consumerGroup", "billing"},
+                      {"topic", "orders"},
+                      {"queueId", "-1"},
+                      {"maxMsgNums", "32"},
+                      {"invisibleTime", "10000"},
+                      {"pollTime", "15000"}});
+}
+
+auto pop_from(replicated_cluster& cluster, const connection& at) {
+  return cluster.await(at, begin_pop(cluster, at), 17s);
+}
+
+void acknowledge_first(replicated_cluster& cluster, const connection& at, const auto& popped) {
+  REQUIRE(popped.code == response_code::success);
+  const auto handle = "0 " + popped.pop_time + " 10000 " + popped.revive_queue + " 0 a 0 0";
+  cluster.success(at,
+                  cluster.ask(at, request_code::ack_message,
+                              {{"consumerGroup", "billing"},
+                               {"topic", "orders"},
+                               {"queueId", "0"},
+                               {"offset", "0"},
+                               {"extraInfo", handle}}),
+                  2s);
+}
+
+} // namespace
+
 TEST_CASE("switchover: a popped message can be acknowledged at any moment") {
   for (const std::string node : {"names", "a"})
     for (const auto delay : {0ms, 6ms, 12ms, 24ms, 36ms, 48ms, 100ms, 2'000ms}) {
       INFO(node, " after ", delay.count(), " ms");
       replicated_cluster cluster;
       const auto at = cluster.join(node, "c1");
-      const auto pop = [&](const connection& from) {
-        return cluster.await(from,
-                             cluster.ask(from, request_code::pop_message,
-                                         {{"consumerGroup", "billing"},
-                                          {"topic", "orders"},
-                                          {"queueId", "-1"},
-                                          {"maxMsgNums", "32"},
-                                          {"invisibleTime", "10000"},
-                                          {"pollTime", "15000"}}),
-                             17s);
-      };
       cluster.success(at, cluster.send(at, "first"), 3s);
-      const auto popped = pop(at);
-      REQUIRE(popped.code == response_code::success);
+      const auto popped = pop_from(cluster, at);
       cluster.change_link("a", "a-2", [](simulation::link_state& link) { link.latency = 10ms; });
       cluster.promote(2);
       cluster.system.advance(delay);
-      const auto handle = "0 " + popped.pop_time + " 10000 " + popped.revive_queue + " 0 a 0 0";
-      cluster.success(at,
-                      cluster.ask(at, request_code::ack_message,
-                                  {{"consumerGroup", "billing"},
-                                   {"topic", "orders"},
-                                   {"queueId", "0"},
-                                   {"offset", "0"},
-                                   {"extraInfo", handle}}),
-                      2s);
+      acknowledge_first(cluster, at, popped);
       cluster.system.advance(1s);
-      CHECK(pop(cluster.join("a-2", "c2")).code == response_code::polling_timeout);
+      CHECK(pop_from(cluster, cluster.join("a-2", "c2")).code == response_code::polling_timeout);
     }
+}
+
+TEST_CASE("switchover: an open pop gets no error, after which its client would pause") {
+  for (const std::string node : {"names", "a"}) {
+    INFO(node);
+    replicated_cluster cluster;
+    const auto at = cluster.join(node, "c1");
+    const auto open = begin_pop(cluster, at);
+    cluster.system.advance(1s);
+    cluster.change_link("a", "a-2", [](simulation::link_state& link) { link.latency = 10ms; });
+    cluster.promote(2);
+    cluster.system.advance(1s);
+    cluster.success(at, cluster.send(at, "first"), 3s);
+    auto popped = cluster.await(at, open, 1s);
+    if (popped.code == response_code::polling_timeout) popped = pop_from(cluster, at);
+    CHECK(popped.code == response_code::success);
+  }
+}
+
+TEST_CASE("new master: its first delivery can be acknowledged, also if that is a redelivery") {
+  for (const std::string node : {"names", "a"}) {
+    INFO(node);
+    replicated_cluster cluster;
+    const auto at = cluster.join(node, "c1");
+    cluster.success(at, cluster.send(at, "first"), 3s);
+    REQUIRE(pop_from(cluster, at).code == response_code::success);
+    cluster.promote(2);
+    cluster.system.advance(11s);
+    acknowledge_first(cluster, at, pop_from(cluster, at));
+    CHECK(pop_from(cluster, at).code == response_code::polling_timeout);
+  }
 }
 
 } // namespace cafmq::planned_work_test

@@ -28,6 +28,12 @@ void delivery_queue::take_new(const read_range& asked, const pulled_messages& fo
   add_new(found, now);
 }
 
+void delivery_queue::take_again(const read_range& asked, const pulled_messages& found,
+                                time_point now) {
+  reread_history_ = found.history;
+  add_again(asked, found, now);
+}
+
 /// A record keeps its whole block in memory.
 std::size_t delivery_queue::redelivery_bytes() const {
   std::set<const std::uint8_t*> blocks;
@@ -120,7 +126,7 @@ popped_messages delivery_queue::give(const terms& wanted, time_point now) {
   fill(to);
   open_.close(to);
   if (wanted.cache == 0) to.uncounted.clear(); // the application has got each delivery
-  return to.take(history_, since_);
+  return to.take(history_of_receipts(), since_);
 }
 
 popped_messages delivery_queue::give_dead(std::int32_t deliveries_max, time_point now) {
@@ -130,7 +136,7 @@ popped_messages delivery_queue::give_dead(std::int32_t deliveries_max, time_poin
   if (dead == again_.end()) return {};
   open_.deliver(to, dead->first, dead->second.bytes(), 0);
   again_.erase(dead);
-  return to.take(history_, since_);
+  return to.take(history_of_receipts(), since_);
 }
 
 // -- the end of a delivery ------------------------------------------------------------------------

@@ -14,6 +14,7 @@ struct forwarding_state {
   bool has_controllers = true;
   caf::actor_addr host; ///< likewise
   std::atomic<bool> is_following{false};
+  std::atomic<bool> is_handing_over{false};
   /// Of clients that poll their routes.
   std::atomic<time_point> last_request{time_point::min()};
   std::atomic<time_point> last_forwarded{time_point::min()};

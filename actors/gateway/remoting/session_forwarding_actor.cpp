@@ -87,8 +87,8 @@ bool forward_refused(session_pointer self, const answer_slip& to, const caf::err
   if (!to.frame) return false;
   const auto& shared = *self->state.parts->forwarding;
   const auto code = code_of(why);
-  const bool was_interrupted =
-    shared.is_following && (code == errc::service_not_available || has_unknown_outcome(why));
+  const bool was_interrupted = (shared.is_handing_over || shared.is_following)
+                               && (code == errc::service_not_available || has_unknown_outcome(why));
   if (code != errc::is_slave && !was_interrupted) return false;
   auto again = to;
   again.is_repeated = was_interrupted;

@@ -199,8 +199,10 @@ void take_role(host_pointer self, const role_changed& notification) {
     close_tunnels(self);
     if (has_served) host.handed_over = self->clock().now();
   }
-  if (host.parts.forwarding)
-    host.parts.forwarding->is_following = notification.role == broker_duty::following;
+  if (const auto& shared = host.parts.forwarding) {
+    shared->is_following = notification.role == broker_duty::following;
+    shared->is_handing_over = notification.role == broker_duty::pausing;
+  }
   if (!has_served && notification.role == broker_duty::leading) notify_consumer_sessions(self);
   for (const auto& [id, forwarder] : host.forwarders)
     self->send(forwarder, topic_route_changed{});
