@@ -23,7 +23,7 @@ def _master(site: Deployment) -> str:
 def _kill_broker(site: Deployment, host: str) -> None:
     file = site.folder / host / "lib/broker-a.pid"
     os.kill(int(file.read_text()), signal.SIGKILL)
-    wait_for(lambda: not site.on(host, "systemctl is-active cafmq@broker-a && echo active || true"), f"the exit of the broker of {host}")
+    wait_for(lambda: site.on(host, "systemctl is-active cafmq@broker-a || true").strip() == "inactive", f"the exit of the broker of {host}")
 
 
 def _start_brokers(site: Deployment, *hosts: str) -> None:
