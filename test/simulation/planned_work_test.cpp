@@ -251,6 +251,38 @@ TEST_CASE("switchover: an open pop gets no error, after which its client would p
   }
 }
 
+TEST_CASE("switchover: a transaction can be committed at any moment, and needs no check") {
+  for (const std::string node : {"names", "a"})
+    for (auto delay = 0ms; delay < 160ms; delay += 10ms) {
+      INFO(node, " after ", delay.count(), " ms");
+      replicated_cluster cluster;
+      const auto at = cluster.join(node, "c1");
+      const auto half =
+        cluster.ask(at, request_code::send_message_v2,
+                    {{"a", "shop"},
+                     {"b", "orders"},
+                     {"e", "0"},
+                     {"f", "4"},
+                     {"g", std::to_string(cluster.system.wall_now())},
+                     {"h", "0"},
+                     {"i", "UNIQ_KEY\001first\002TRAN_MSG\001true\002PGROUP\001shop\002"}},
+                    "first");
+      cluster.change_link("a", "a-2", [](simulation::link_state& link) { link.latency = 10ms; });
+      cluster.success(at, half, 3s);
+      cluster.promote(2);
+      cluster.system.advance(delay);
+      cluster.success(at,
+                      cluster.ask(at, request_code::end_transaction,
+                                  {{"producerGroup", "shop"},
+                                   {"msgId", "first"},
+                                   {"tranStateTableOffset", "0"},
+                                   {"commitOrRollback", "8"}}),
+                      2s);
+      cluster.system.advance(1s);
+      CHECK(cluster.stored_at("a-2") == 1);
+    }
+}
+
 TEST_CASE("new master: its first delivery can be acknowledged, also if that is a redelivery") {
   for (const std::string node : {"names", "a"}) {
     INFO(node);

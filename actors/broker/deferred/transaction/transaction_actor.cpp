@@ -25,6 +25,7 @@ namespace {
 
 constexpr std::int32_t read_bytes_max = 1024 * 1024;
 constexpr std::int64_t read_span_max = 1'024;
+constexpr std::size_t early_requests_max = 100'000;
 
 local_broker_handle host(pointer self) { return self->state.parts.broker; }
 
@@ -194,7 +195,10 @@ void carry_out(pointer self, const std::shared_ptr<decisions>& all) {
 }
 
 void decide(pointer self, const std::shared_ptr<decisions>& all) {
+  // RocketMQ's clients do not repeat a decision.
+  if (!self->state.has_begun) return self->state.waiting.push_back(all);
   auto& table = self->state.table;
+  table.grow(self->state.parts.end(half_topic));
   std::erase_if(all->undecided, [&](std::size_t index) {
     const auto& wanted = all->request.decisions[index];
     const auto found = table.find(wanted.half);
@@ -244,8 +248,7 @@ caf::result<transactions_ended> take(pointer self, local_decisions& request) {
     std::erase_if(request.decisions, is_origin_entry);
     return record_decision(self, request);
   }
-  if (!state.has_begun) return too_early();
-  state.table.grow(state.parts.end(half_topic));
+  if (!state.has_begun && state.waiting.size() >= early_requests_max) return too_early();
   look_later(self);
   heed_marks(request.decisions);
   const auto all = std::make_shared<decisions>(state.parts.batch_bytes_max);
@@ -304,7 +307,7 @@ void read_open(pointer self) {
     settle_inherited_later(self, std::chrono::minutes{1});
     note_soon(self);
     look_later(self);
-    return;
+    return decide_waiting(self);
   }
   read_step(
     self,
