@@ -11,6 +11,12 @@ namespace {
 
 constexpr std::chrono::milliseconds between_reads{100}; ///< of messages that are not readable yet
 
+/// A queue may deliver before it has read new messages, and a receipt handle cannot say that its
+/// epoch is unknown.
+const queue_history& first_known(const queue_history& of_new, const queue_history& of_reread) {
+  return of_new.log_epoch != 0 ? of_new : of_reread;
+}
+
 } // namespace
 
 // -- reading --------------------------------------------------------------------------------------
@@ -26,12 +32,6 @@ void delivery_queue::take_new(const read_range& asked, const pulled_messages& fo
   if (found.status == pull_status::offset_illegal || found.status == pull_status::history_changed)
     return begin_at(found);
   add_new(found, now);
-}
-
-void delivery_queue::take_again(const read_range& asked, const pulled_messages& found,
-                                time_point now) {
-  reread_history_ = found.history;
-  add_again(asked, found, now);
 }
 
 /// A record keeps its whole block in memory.
@@ -126,7 +126,7 @@ popped_messages delivery_queue::give(const terms& wanted, time_point now) {
   fill(to);
   open_.close(to);
   if (wanted.cache == 0) to.uncounted.clear(); // the application has got each delivery
-  return to.take(history_of_receipts(), since_);
+  return to.take(first_known(history_, reread_history_), since_);
 }
 
 popped_messages delivery_queue::give_dead(std::int32_t deliveries_max, time_point now) {
@@ -136,7 +136,7 @@ popped_messages delivery_queue::give_dead(std::int32_t deliveries_max, time_poin
   if (dead == again_.end()) return {};
   open_.deliver(to, dead->first, dead->second.bytes(), 0);
   again_.erase(dead);
-  return to.take(history_of_receipts(), since_);
+  return to.take(first_known(history_, reread_history_), since_);
 }
 
 // -- the end of a delivery ------------------------------------------------------------------------

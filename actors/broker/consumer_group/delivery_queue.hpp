@@ -40,7 +40,8 @@ public:
   void take_new(const read_range& asked, const pulled_messages& found, time_point now = {});
   /// Messages that are given out again are read once more, and not kept meanwhile. So are backlogs.
   virtual std::optional<read_range> next_again() const = 0;
-  void take_again(const read_range& asked, const pulled_messages& found, time_point now);
+  virtual void take_again(const read_range& asked, const pulled_messages& found,
+                          time_point now) = 0;
   /// It changes when a read has made progress that is to be saved.
   virtual std::int64_t read_mark() const = 0;
   /// What was read and not given out is read again, by other rules or much later.
@@ -100,7 +101,6 @@ protected:
   delivery_queue& operator=(delivery_queue&&) = default;
 
   virtual void add_new(const pulled_messages& found, time_point now) = 0;
-  virtual void add_again(const read_range& asked, const pulled_messages& found, time_point now) = 0;
   /// The queue begins later now, ends earlier, or belongs to another topic.
   virtual void begin_at(const pulled_messages& found) = 0;
   virtual std::size_t buffered_bytes() const = 0;
@@ -132,20 +132,16 @@ protected:
   queue_offset next_;                           ///< the next message to read
   delivery_table open_;                         ///< all that are passed and not finished
   std::map<queue_offset, pulled_record> again_; ///< the visible ones that were read again
+  queue_history reread_history_;                ///< of the last `take_again`
 
 private:
-  /// A receipt handle cannot say that its epoch is unknown.
-  const queue_history& history_of_receipts() const {
-    return history_.log_epoch != 0 ? history_ : reread_history_;
-  }
   std::size_t redelivery_bytes() const;
   std::optional<queue_offset> first_redelivery(const std::set<queue_offset>& wanted) const;
   std::vector<queue_offset> unread_in(queue_offset from, queue_offset end) const;
 
   bool is_memory_tight_ = false;
   std::optional<time_point> backlogs_readable_at_;
-  queue_history history_;        ///< of `next_`; unknown until new messages are read
-  queue_history reread_history_; ///< of the last `take_again`
+  queue_history history_;
 };
 
 } // namespace cafmq

@@ -71,6 +71,7 @@ public:
 
   std::optional<read_range> next_new() const override;
   std::optional<read_range> next_again() const override;
+  void take_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   std::int64_t read_mark() const override { return reads_; }
   void drop_unused() override;
   void drop_blocked() override { drop_cache(); }
@@ -112,7 +113,6 @@ private:
   using entry = backlog_map::iterator;
 
   void add_new(const pulled_messages& found, time_point now) override;
-  void add_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   void begin_at(const pulled_messages& found) override;
   std::size_t buffered_bytes() const override { return cached_bytes_; }
   bool can_fill(const response& to) const override;

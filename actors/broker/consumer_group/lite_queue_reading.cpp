@@ -48,8 +48,9 @@ std::optional<lite_queue::read_range> lite_queue::next_again() const {
                     read_at_once, true};
 }
 
-void lite_queue::add_again(const read_range& asked, const pulled_messages& found, time_point now) {
+void lite_queue::take_again(const read_range& asked, const pulled_messages& found, time_point now) {
   ++rereads_;
+  reread_history_ = found.history;
   // A new master hides its newest messages until its slaves have confirmed them.
   const bool has_progress = found.next > asked.from && found.status != pull_status::history_changed;
   if (has_progress) cache(found);

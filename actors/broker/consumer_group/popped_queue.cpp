@@ -67,8 +67,9 @@ std::optional<popped_queue::read_range> popped_queue::next_again() const {
   return read_range{*from, unused_.was_held_at(*from) ? 1 : read_at_once, true};
 }
 
-void popped_queue::add_again(const read_range& asked, const pulled_messages& found,
-                             time_point now) {
+void popped_queue::take_again(const read_range& asked, const pulled_messages& found,
+                              time_point now) {
+  reread_history_ = found.history;
   if (!asked.is_backlog) return take_redeliveries(asked, found, now);
   if (found.next <= asked.from || !found.held.empty()) retry_backlogs_after(now);
   if (found.next <= asked.from) return unused_.defer_at(asked.from);

@@ -21,6 +21,7 @@ public:
   void make_room() override;
   std::optional<read_range> next_new() const override;
   std::optional<read_range> next_again() const override;
+  void take_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   std::int64_t read_mark() const override { return committed().value; }
   /// Whether all that is there was read, or more than is wanted. What lies behind a run has to wait
   /// until that is done, so the run should be whole. `is_at_end`: nothing new is behind.
@@ -47,7 +48,6 @@ public:
 
 private:
   void add_new(const pulled_messages& found, time_point now) override;
-  void add_again(const read_range& asked, const pulled_messages& found, time_point now) override;
   void begin_at(const pulled_messages& found) override;
   std::size_t buffered_bytes() const override { return unused_.bytes(); }
   bool can_fill(const response& to) const override;
